@@ -5,6 +5,7 @@ once. Tantivy's score is then a product of which the statistics of the whole ind
 """
 
 import hashlib
+from base64 import b64encode
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cache, lru_cache
@@ -49,16 +50,19 @@ PAGE_SIZE = 20_000
 # One field for all kinds, so that their scores can be compared.
 SCHEMA = (
     SchemaBuilder()
-    .add_integer_field("dense", stored=True, indexed=True, fast=True)
-    .add_integer_field("root", stored=True, indexed=True, fast=True)
-    .add_integer_field("audience", stored=True, indexed=True, fast=True)
-    .add_integer_field("start", stored=True, fast=True)
-    .add_integer_field("end", stored=True, fast=True)
-    .add_integer_field("length", stored=True, fast=True)
-    .add_integer_field("question_percent", stored=True, fast=True)
-    .add_integer_field("names", stored=True, fast=True)
-    .add_integer_field("is_section", stored=True, fast=True)  # Left out if it is 0, which spares bulk loads.
-    .add_text_field("words", stored=True, tokenizer_name="terms", index_option="freq")
+    .add_integer_field("dense", indexed=True, fast=True)
+    .add_integer_field("root", indexed=True, fast=True)
+    .add_integer_field("audience", indexed=True, fast=True)
+    .add_integer_field("start", fast=True)
+    .add_integer_field("end", fast=True)
+    .add_integer_field("length", fast=True)
+    .add_integer_field("question_percent", fast=True)
+    .add_integer_field("names", fast=True)
+    .add_integer_field("is_section", fast=True)  # Left out if it is 0, which spares bulk loads.
+    .add_text_field("words", tokenizer_name="terms", index_option="freq")
+    # The dictionary is unreadable, so this copy lets anybody search the files for an erased word. Sections do without
+    # it, since it would more than double their index.
+    .add_bytes_field("stored_words", stored=True)
     .build()
 )
 TERM_SPLITTER = TextAnalyzerBuilder(Tokenizer.whitespace()).build()
@@ -130,6 +134,8 @@ def create_documents(passages: Iterable[Passage]) -> tuple[list[str], DocumentNu
         }
         if passage.is_section:
             document["is_section"] = 1
+        else:
+            document["stored_words"] = b64encode(words.encode()).decode()
         documents.append(orjson.dumps(document).decode())
         numbers += passage.dense, passage.audience, length, question_percent, name_count, passage.is_section
     return documents, DocumentNumbers(*np.array(numbers, np.int64).reshape(-1, len(DocumentNumbers._fields)).T)

@@ -15,6 +15,7 @@ document, and any of the words may match.
 """
 
 import shutil
+from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from contextlib import contextmanager
 from functools import cache
@@ -72,7 +73,7 @@ from engine.text.passages import PASSAGE_TOKENS, Span, estimate_tokens, split_pa
 from memql.catalog.catalog import Catalog, Kind
 from memql.types.plain_nodes import PLAIN_KIND
 
-FORMAT = "tantivy 0.27, 11"
+FORMAT = "tantivy 0.27, 12"
 MAX_PENDING_CHARACTERS = 16_000_000
 """Characters committed at once: a thousand documents of maximum length would be six times as much."""
 UNREAD_DELAY_FACTOR = 40
@@ -447,6 +448,12 @@ class TextIndex(Projection):
         """Return dense id, root and terms of every document, sorted. Tests compare a store with its rebuilt copy by
         it."""
         searcher = self._snapshot.searcher
-        documents = [searcher.doc(address) for page in read_pages(searcher) for address in page]
-        rows = sorted(tuple(each[name][0] for name in ("dense", "start", "root", "words")) for each in documents)
-        return [(dense, root, terms) for dense, _, root, terms in rows]
+        terms: defaultdict[tuple[int, int], list[str]] = defaultdict(list)
+        for term, count in sorted(searcher.terms_with_prefix("words", "")):
+            for _, address in find_documents(searcher, select_term(term), count):
+                terms[address.segment_ord, address.doc].append(term)
+
+        addresses = [address for page in read_pages(searcher) for address in page]
+        fields = [read_field(searcher, name, addresses).tolist() for name in ("dense", "start", "root")]
+        texts = [" ".join(terms[address.segment_ord, address.doc]) for address in addresses]
+        return [(dense, root, text) for dense, _, root, text in sorted(zip(*fields, texts, strict=True))]
