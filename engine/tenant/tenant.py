@@ -32,7 +32,7 @@ from engine.database.projections.columns.shape_file import ShapeFile
 from engine.database.projections.columns.statistics import StatisticsCollector
 from engine.database.projections.columns.visibility import Scope
 from engine.database.projections.contract import Projection, StoreDamagedError
-from engine.database.projections.graph.demand import is_mostly_plain
+from engine.database.projections.graph.demand import is_written_on_demand
 from engine.database.projections.stores import STORES, Stores
 from engine.database.projections.texts.property_text import PropertyTextIndex
 from engine.database.projections.worker import ProjectionWorker
@@ -607,7 +607,7 @@ class Tenant:
         return ProjectionWorker(store, self.journal, self._record_source, self.clock, self.limits, is_dispensable)
 
     def _is_graph_dispensable(self) -> bool:
-        return self._is_small() or (self.limits.pattern_store != "graph" and is_mostly_plain(self.columns))
+        return self._is_small() or (self.limits.pattern_store != "graph" and is_written_on_demand(self.columns))
 
     def _is_small(self) -> bool:
         return max(self.journal.position, self.columns.count) <= self.limits.small_tenant_items

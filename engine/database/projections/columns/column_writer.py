@@ -15,6 +15,7 @@ from engine.database.projections.columns.properties import (
     PropertyColumn,
     read_properties,
 )
+from engine.database.projections.columns.sections import are_mostly_sections
 from engine.database.projections.columns.visibility import Columns
 from engine.runtime.worker import Worker, increase_backoff
 
@@ -39,6 +40,8 @@ _MAX_SEGMENT_BYTES = 32 * 2**20
 """Beyond these limits, a segment omits its rarest or its largest columns."""
 _OMITTED_PROPERTIES = ("payload", "metadata")
 """They are large, and filters rarely read them whole."""
+_SECTION_TEXTS = ("content", "text")
+"""A segment of documents omits these too. They would be two more copies of all pages, which are found by searches."""
 
 
 class ColumnWriter(Worker):
@@ -94,6 +97,9 @@ class ColumnWriter(Worker):
     def _write(self, versions: range) -> bool:
         """Read these versions, and write their segment. Return False if that fails."""
         segment = Segment(versions, self._files.identify(versions))
+        if are_mostly_sections(self._columns, versions):
+            segment.omitted.update(_SECTION_TEXTS)
+
         try:
             with self._journal.read_connection() as db:
                 index = ItemIndex(db)

@@ -10,7 +10,7 @@ from functools import partial
 import numpy as np
 
 from engine.database.projections.columns.visibility import Numbers
-from engine.database.projections.graph.demand import is_mostly_plain
+from engine.database.projections.graph.demand import is_written_on_demand
 from engine.database.query.execution import QueryExecution
 from engine.database.query.graph.costs import estimate_cache_ms, estimate_graph_ms
 from engine.database.query.graph.statements import Statement, pattern_statement
@@ -88,7 +88,7 @@ def choose_store(execution: QueryExecution, operator: GraphMatch) -> StoreChoice
 def _is_costly_to_create(view: ReadView) -> bool:
     """Return whether asking for the store would make it read a long journal, which it does without otherwise."""
     is_large = view.scope.count + view.adjacency.count > MAX_CHEAP_ROWS
-    return is_large and not view.stores.graph.has_files and is_mostly_plain(view.scope.columns)
+    return is_large and not view.stores.graph.has_files and is_written_on_demand(view.scope.columns)
 
 
 def write_statement(execution: QueryExecution, operator: GraphMatch) -> Statement:
