@@ -12,7 +12,8 @@ from engine.database.journal.journal import REFERENCES_FILE_VERSION, JournalErro
 from engine.database.journal.record_rows import MAX_CHAINED_FRAMES, pack_record, unpack_record
 from engine.database.journal.recovery import verify_journal
 from engine.database.journal.salvage import check_records, rebuild_journal
-from engine.database.projections.columns import column_writer
+from engine.database.projections.columns import checkpoint, column_writer
+from engine.database.projections.columns.array_file import map_arrays
 from engine.database.projections.columns.properties import read_properties
 from engine.database.projections.texts.documents import open_index
 from engine.database.query.queries import run
@@ -103,6 +104,20 @@ def test_derived_files_have_no_copy_of_the_texts(tmp_path, monkeypatch):
         tenant.rebuild(["graph"])
         wait_until(lambda: tenant.stores.graph.written_position == tenant.position)
         assert list(map(list, unwrap(run(tenant, pattern, {}, ADMIN)).rows)) == [[TEXTS[7]]]
+
+
+def test_checkpoint_of_small_documents_has_runs_and_the_same_columns(tmp_path, monkeypatch):
+    monkeypatch.setattr(checkpoint, "MIN_GROWTH", 10)
+    with open_tenant(tmp_path) as tenant:
+        for key in "abcd":
+            put(tenant, TEXTS, key)
+        columns = {name: values.tolist() for name, values in tenant.columns.snapshot().items()}
+    metadata, _ = map_arrays(tmp_path / checkpoint.FILE_NAME)
+    assert {"items.died", "relations.valid_to"} <= metadata["runs"].keys()
+
+    with open_tenant(tmp_path) as tenant:
+        assert {name: values.tolist() for name, values in tenant.columns.snapshot().items()} == columns
+    assert (tmp_path / checkpoint.FILE_NAME).exists()
 
 
 PARTS = st.sampled_from(["a phrase that is long enough", '","', "\n\n", " › ", '"metadata":', "\1", "\2", "\\", "ü"])

@@ -24,6 +24,7 @@ from engine.database.projections.columns.adjacency import BLOCK_ROWS, Adjacency
 from engine.database.projections.columns.array_file import Arrays, map_arrays, overwrite_array, write_arrays
 from engine.database.projections.columns.end_index import EndIndex
 from engine.database.projections.columns.run_lengths import expand_runs, find_run_ends
+from engine.database.projections.columns.sections import are_mostly_sections
 from engine.database.projections.columns.visibility import Columns, StateValues, Table
 from engine.model.events import LossAccepted
 from engine.model.record_format import Record, decode_record
@@ -71,6 +72,7 @@ class Checkpoint:
     relations: Arrays
     ends: dict[str, EndIndex]
     state: StateValues
+    has_mostly_sections: bool
 
     @classmethod
     def capture(cls, journal: Journal, columns: Columns, adjacency: Adjacency) -> Self:
@@ -82,12 +84,13 @@ class Checkpoint:
             "relations": adjacency.count,
         }
         state = {name: values.copy() for name, values in columns.state.items()}
-        return cls(metadata, columns.snapshot(), adjacency.snapshot(), adjacency.ends, state)
+        has_mostly_sections = are_mostly_sections(columns, range(1, columns.count))
+        return cls(metadata, columns.snapshot(), adjacency.snapshot(), adjacency.ends, state, has_mostly_sections)
 
     def write(self, file: BinaryIO) -> None:
         arrays = {f"items.{name}": array for name, array in self.items.items()}
         arrays |= {f"relations.{name}": array for name, array in self.relations.items()}
-        run_counts = _encode_runs(arrays)
+        run_counts = _encode_runs(arrays, self.has_mostly_sections)
         start_counts = {}
         for end, index in self.ends.items():
             merged = index.extend(self.relations[end]).merge()
@@ -99,10 +102,14 @@ class Checkpoint:
         write_arrays(file, {**self.metadata, "starts": start_counts, "state": state_counts, "runs": run_counts}, arrays)
 
 
-def _encode_runs(arrays: dict[str, NDArray[Any]]) -> dict[str, int]:
-    """Replace columns by their runs, in tables whose rows were written in large records. Return the number of runs of
-    each. Other tables are mapped whole, so that they take no memory until they are read."""
-    loaded = tuple(table for table in ("items.", "relations.") if find_run_ends(arrays[f"{table}born"]) is not None)
+def _encode_runs(arrays: dict[str, NDArray[Any]], has_mostly_sections: bool) -> dict[str, int]:
+    """Replace columns by their runs, in tables whose rows were written in large records or by documents. Return the
+    number of runs of each. Other tables are mapped whole, so that they take no memory until they are read."""
+    loaded = tuple(
+        table
+        for table in ("items.", "relations.")
+        if has_mostly_sections or find_run_ends(arrays[f"{table}born"]) is not None
+    )
     run_counts = {}
     for name in [name for name in arrays if name.startswith(loaded) and name != _AUTHORS]:
         if (last_rows := find_run_ends(arrays[name])) is not None:
