@@ -107,6 +107,11 @@ class Client:
         """Wait for responses however long they take, as maintenance depends on the size of a tenant."""
         self._http.timeout = httpx.Timeout(None, connect=CONNECT_SECONDS)
 
+    def wait_up_to(self, seconds: float) -> None:
+        """Give the server more time for each response. One in this process has no limit anyway."""
+        if not self.is_in_process:
+            self._http.timeout = httpx.Timeout(seconds, connect=CONNECT_SECONDS)
+
     async def execute(self, document: str, /, **variables: Any) -> dict[str, Any] | Refusal:
         """Run a GraphQL operation and return its data, or a refusal if it has any error."""
         extensions = {"atLeast": self._position}

@@ -83,6 +83,13 @@ def import_files(
             help="With --sync: whether every context of their readers has the documents. Default: each stays as it is.",
         ),
     ] = None,
+    links: Annotated[
+        bool | None,
+        typer.Option(
+            "--links/--no-links",
+            help="With --sync: report broken links. Default: yes, unless a folder of over 500 files is unchanged.",
+        ),
+    ] = None,
     label: Annotated[
         str | None, typer.Option(metavar="NAME", help="For GraphML: label of nodes that have none. Default: Node.")
     ] = None,
@@ -162,12 +169,14 @@ def import_files(
         from server.cli.importers.folder_sync import FolderSync, sync_folders
 
         syncs = [
-            FolderSync(Path(file), options, domain and domain.upper(), collection, dry_run, strict, wait, always)
+            FolderSync(Path(file), options, domain and domain.upper(), collection, dry_run, strict, wait, always, links)
             for file in files
         ]
         raise typer.Exit(sync_folders(connection, syncs, output_format))
     if collection:
         raise typer.BadParameter("it needs --sync", param_hint="--collection")
+    if links is not None:
+        raise typer.BadParameter("it needs --sync and a folder", param_hint="--links")
     if always is not None:
         raise typer.BadParameter("it needs --sync and a folder", param_hint="--always")
     if not source_format and (graphs := inputs.find_graphs()):

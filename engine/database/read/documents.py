@@ -1,7 +1,8 @@
 """Read documents and their sections."""
 
-from collections.abc import Iterator, Sequence
-from typing import NamedTuple
+import hashlib
+from collections.abc import Callable, Iterator, Sequence
+from typing import NamedTuple, TypeVar, cast
 
 import numpy as np
 
@@ -10,8 +11,12 @@ from engine.database.read.read_view import ReadView
 from engine.model.documents import is_section, read_body, read_document_details, read_order
 from engine.model.state import ItemState
 from memql.catalog.catalog import LINKS_TO
+from memql.types.values import Value
+
+T = TypeVar("T")
 
 _STREAMS_PER_READ = 500
+_ANALYSIS_BYTES_PER_STREAM = 800
 
 
 class SectionLink(NamedTuple):
@@ -22,11 +27,61 @@ class SectionLink(NamedTuple):
     target: ItemState
 
 
+class DocumentEntry(NamedTuple):
+    """What a list of documents is sorted and filtered by."""
+
+    cursor: str
+    dense: int
+    key: str
+    domain: str
+    collection: Value
+
+
 def read_documents(
     view: ReadView, owner: str | None = None, *, removed: bool = False, id_: str | None = None
 ) -> Iterator[ItemState]:
     """Yield the streams of the visible documents, or of those that were `removed`; with `id_`, only that one."""
-    columns, versions = view.scope.columns, np.flatnonzero(view.scope.visible_of_kinds("Stream"))
+    return _read_streams(view, _select_streams(view, owner, removed, id_))
+
+
+def list_documents(
+    view: ReadView, owner: str | None = None, *, removed: bool = False, id_: str | None = None
+) -> Sequence[DocumentEntry]:
+    """Return the entries of the same documents, in the order of their cursors."""
+
+    def list_entries(streams: Iterator[ItemState]) -> list[DocumentEntry]:
+        entries = []
+        for stream in streams:
+            key = str(stream.properties["external_key"])
+            collection = read_document_details(stream).get("collection")
+            entries.append(DocumentEntry(f"{key} {stream.id}", stream.dense, key, stream.domain, collection))
+        return sorted(entries)
+
+    return _analyze_streams(view, "document entries", _select_streams(view, owner, removed, id_), list_entries)
+
+
+def analyze_documents(view: ReadView, name: str, analyze: Callable[[Iterator[ItemState]], T]) -> T:
+    """Return what `analyze` makes of the streams of all visible documents. It is cached under a name."""
+    return _analyze_streams(view, name, _select_streams(view, None, False, None), analyze)
+
+
+def _analyze_streams(view: ReadView, name: str, versions: Numbers, analyze: Callable[[Iterator[ItemState]], T]) -> T:
+    """Keep the result while the versions stay the same. Otherwise each page of a long list would read all of them."""
+    if len(versions) <= _STREAMS_PER_READ:
+        return analyze(_read_streams(view, versions))
+
+    key = (name, view.scope.principal.reads_for_model, hashlib.sha256(versions.tobytes()).digest())
+    erasure_count = view.scope.columns.erasure_count
+    result = view.item_cache.find_analysis(key)
+    if result is None:
+        result = analyze(_read_streams(view, versions))
+        view.item_cache.add_analysis(key, result, _ANALYSIS_BYTES_PER_STREAM * len(versions), erasure_count)
+    return cast("T", result)
+
+
+def _select_streams(view: ReadView, owner: str | None, removed: bool, id_: str | None) -> Numbers:
+    columns = view.scope.columns
+    versions = np.flatnonzero(view.scope.visible_of_kinds("Stream"))
     if removed:
         versions = np.flatnonzero(view.scope.of_kinds(view.scope.accessible_mask, "Stream"))
         versions = versions[columns.column("died")[versions] <= view.position]
@@ -35,6 +90,10 @@ def read_documents(
         versions = versions[columns.column("root")[versions] == view.root_of(id_)]
     if owner is not None:
         versions = versions[columns.column("owner")[versions] == columns.codes.get(owner, -1)]
+    return versions
+
+
+def _read_streams(view: ReadView, versions: Numbers) -> Iterator[ItemState]:
     for start in range(0, len(versions), _STREAMS_PER_READ):
         view.check_deadline()
         yield from filter(read_document_details, view.items(versions[start : start + _STREAMS_PER_READ].tolist()))

@@ -2,14 +2,16 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from itertools import count
 from pathlib import Path
 from typing import Any, get_args
 
 import typer
+from rich.progress import TextColumn, TimeRemainingColumn
 
 from memql.errors import Refusal
 from server.cli.connection import Client
-from server.cli.consolidation import show_consolidation
+from server.cli.importers.document_progress import print_remaining_work, show_document_progress
 from server.cli.importers.input_files import print_refused_line, print_skipped
 from server.cli.options import ConnectionOptions, ExitCode, exit_with_problems
 from server.cli.outdated_answers import print_outdated_answers
@@ -23,6 +25,7 @@ from server.documents.sync.stored_documents import (
     StoredDocument,
     check_not_moved,
     choose_domain,
+    count_documents,
     list_documents,
 )
 from server.documents.sync.writer import SECTION_COUNTS, Outcome, SyncTarget, SyncWriter
@@ -36,6 +39,10 @@ from server.importers.stored_items import find_by_keys, find_principal
 SYNC_COLUMNS = ("folder", *get_args(Outcome))
 PRINTED_LINKS = 20
 """Broken links that are printed. The result in JSON has all."""
+MAX_RECHECKED_FILES = 500
+"""Files of an unchanged folder whose links are checked again by default. For that, the server reads all their text."""
+RESPONSE_SECONDS = 1_800.0
+"""Timeout for a response. The largest document takes minutes on busy cores, or if an earlier release embeds it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,9 +57,11 @@ class FolderSync:
     is_strict: bool = False
     waits: bool | None = None
     always: bool | None = None
+    checks_links: bool | None = None
 
     async def run(self, client: Client) -> dict[str, Any]:
         """Sync the folder and return its row of the result. Exit if that can't be done."""
+        client.wait_up_to(RESPONSE_SECONDS)
         try:
             plan, target = await self._plan(client)
             if self.is_strict and not self.is_dry_run:
@@ -65,16 +74,27 @@ class FolderSync:
         except RefusedInputError as error:
             exit_with_problems(error.problems)
         writer = await self._apply(client, plan, target)
-        links = None if self.is_dry_run else await self._check_links(client, plan, target)
+        links = await self._check_links(client, plan, target) if self._wants_links(plan, writer) else None
+
         waits = client.is_in_process and writer.position > 0 if self.waits is None else self.waits
         if waits and not self.is_dry_run:
-            refusal = await show_consolidation(client.execute, wait_for_memories(client, writer.position))
-            if refusal:
+            if refusal := await show_document_progress(client, wait_for_memories(client, writer.position)):
                 exit_with_problems(refusal.problems)
+        elif writer.position and not self.is_dry_run:
+            await print_remaining_work(client, is_large=writer.is_large)
+
         row = {"folder": decode_path(self.folder), **{name: writer.counts[name] for name in get_args(Outcome)}}
         sections = {name: writer.counts[name] for name in SECTION_COUNTS}
         summary = {**row, **sections, "outdatedAnswerIds": sorted(writer.outdated_answer_ids)}
         return {**summary, "brokenLinks": links} if links else summary
+
+    def _wants_links(self, plan: SyncPlan, writer: SyncWriter) -> bool:
+        if self.is_dry_run or self.checks_links is not None:
+            return bool(self.checks_links) and not self.is_dry_run
+        if not writer.position and len(plan.unchanged) > MAX_RECHECKED_FILES:
+            print_note("nothing has changed, so the links were not checked again; --links checks them")
+            return False
+        return True
 
     async def _check_links(self, client: Client, plan: SyncPlan, target: SyncTarget) -> list[dict[str, Any]] | None:
         """Print the links that lead nowhere, and return them for the result; None if they couldn't be checked."""
@@ -84,7 +104,9 @@ class FolderSync:
             filters["owner"] = owner
 
         try:
-            links = await list_broken_links(client, self.folder, plan.paths, **filters)
+            with create_progress_bar() as bar:
+                bar.add_task("Checking links", total=None)
+                links = await list_broken_links(client, self.folder, plan.paths, **filters)
         except ImportAbortedError as error:  # The files are synced all the same.
             print_note(f"the links were not checked: {error.refusal.problems[0].message}")
             return None
@@ -102,7 +124,10 @@ class FolderSync:
         domain = choose_domain(documents, collection, self.domain)
         is_shared = domain == "ORGANIZATION" and not self.options.owner
         if is_shared:  # A colleague may have synced the folder before.
-            documents += [each for each in await list_documents(client, query, domain=domain) if each.owner != owner]
+            own_count = sum(each.domain == domain for each in documents)
+            if not own_count or await count_documents(client, domain) != own_count:
+                shared = await list_documents(client, query, domain=domain)
+                documents += [each for each in shared if each.owner != owner]
         removed = await list_documents(client, REMOVED_QUERY, domain=domain, **({} if is_shared else {"owner": owner}))
         own, removed = (
             [each for each in listed if (each.collection, each.domain) == (collection, domain) and each.is_synced]
@@ -115,17 +140,22 @@ class FolderSync:
         new_keys = {str(file.source.path): file.keys[0] for file in plan.changed if not file.stored}
         if not self.collection:
             check_not_moved(documents, collection, new_keys)
-        _print_namesakes([each for each in documents if each.source in new_keys and each not in own])
+        own_set = set(own)
+        _print_namesakes([each for each in documents if each.source in new_keys and each not in own_set])
         streams = find_by_keys(client, "Stream", owner, list(new_keys.values()), "retiredAt")
         keys = {node["externalKey"] async for node in streams if not (isinstance(node, Refusal) or node["retiredAt"])}
         return plan, SyncTarget(collection, self.options.owner, domain, keys, self.always)
 
     async def _apply(self, client: Client, plan: SyncPlan, target: SyncTarget) -> SyncWriter:
-        with create_progress_bar() as bar:
-            task = bar.add_task("Syncing", total=len(plan.changed) + len(plan.deleted) + len(plan.refused))
+        # The time left follows from the bytes, since files differ so much in size.
+        sizes = {str(file.source.path): file.source.size or 0 for file in plan.changed}
+        total = len(plan.changed) + len(plan.deleted) + len(plan.refused)
+        done = count(1)
+        with create_progress_bar(TextColumn("{task.fields[files]}"), TimeRemainingColumn(), TextColumn("left")) as bar:
+            task = bar.add_task("Syncing", total=sum(sizes.values()) + total, files=f"0 of {total:,} files")
 
             def print_outcome(path: str, outcome: Outcome) -> None:
-                bar.advance(task)
+                bar.update(task, advance=sizes.get(path, 0) + 1, files=f"{min(next(done), total):,} of {total:,} files")
                 if outcome != "refused" and (self.is_dry_run or outcome != "added"):
                     _print_notice(path, f"would be {outcome}" if self.is_dry_run else outcome)
 

@@ -27,6 +27,7 @@ DOCUMENTS_QUERY = """
 REMOVED_QUERY = DOCUMENTS_QUERY.replace("documents(", "documents(removed: true, ")
 ALWAYS_QUERY = DOCUMENTS_QUERY.replace("digest", "digest always")
 """Servers have this field from 0.8.0."""
+COUNT_QUERY = "query ($domain: Domain) { documents(domain: $domain, first: 1) { totalCount } }"
 SECTIONS_QUERY = """
     query ($key: String, $owner: String) {
         documents(key: $key, owner: $owner, first: 1) { nodes { sections { text } } }
@@ -58,6 +59,12 @@ async def list_documents(
 ) -> list[StoredDocument]:
     """Return all documents with this `owner` or `domain`. Raise `ImportAbortedError`."""
     return [StoredDocument(**node) for node in await read_nodes(client, query, **filters)]
+
+
+async def count_documents(client: GraphQLClient, domain: str) -> int | None:
+    """Return the number of the documents in a domain, or None if the server refuses."""
+    response = await client.execute(COUNT_QUERY, domain=domain)
+    return None if isinstance(response, Refusal) else int(response["documents"]["totalCount"])
 
 
 async def read_nodes(client: GraphQLClient, query: str, /, **filters: str) -> list[dict[str, Any]]:

@@ -5,6 +5,7 @@ from bisect import bisect_left
 from collections import defaultdict, deque
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from functools import cache
 from itertools import pairwise
 
 from engine.database.write.decide import items, relations, streams
@@ -273,23 +274,28 @@ class _SectionWriter:
         # A colleague's version of a shared document belongs to the document's owner, like an event of a shared stream.
         self._principal = Principal(principal.id, principal.owners | {stream.owner}, principal.admin)
         self._metadata = inherit_metadata(dict(command.metadata or {}), view.limits.inherited_metadata_bytes)
+        # Sections share their title, source and headings, and looking for secrets in these is slow.
+        self._clean_field = cache(clean_value)
 
     def describe(self, section: SectionInput, order: float) -> dict[str, Value]:
         """Return the metadata of a section."""
         command = self._command
         place = {
             "title": command.title,
-            "headings": list(section.headings),
+            "headings": section.headings,
             "page": section.page,
             "source": command.source,
             LINKS_KEY: format_links(section.links, section.text),
-            HEADING_MARKUP_KEY: list(section.heading_markup),
+            HEADING_MARKUP_KEY: section.heading_markup,
         }
-        return {
-            **self._metadata,
-            **clean_value({name: value for name, value in place.items() if value}),
-            "order": order,
-        }
+        cleaned = {name: self._clean(value, name) for name, value in place.items() if value}
+        return {**self._metadata, **cleaned, "order": order}
+
+    def _clean(self, value: object, name: str) -> Value:
+        if isinstance(value, tuple):
+            return [self._clean_field(each) for each in value]
+        cleaned: Value = self._clean_field(value, name) if isinstance(value, str) else clean_value(value, name)
+        return cleaned
 
     def add(self, section: SectionInput, order: float, *, is_forgotten: bool) -> ItemState | None:
         view, stream, metadata = self._view, self._stream, self.describe(section, order)

@@ -121,6 +121,9 @@ class StagedView:
         return self._relations.get(id_) or self._view.relation(id_)
 
     def root_by_key(self, scope: str, key: str) -> int:
+        # No stored item has the ID of a new one as its key. Each memory of a section has such a key.
+        if self._roots.get(key, 0) >= self._view.next_dense:
+            return self._keys.get((scope, key), 0)
         return self._keys.get((scope, key)) or self._view.root_by_key(scope, key)
 
     def items_named(self, query: NameQuery) -> list[ItemState]:

@@ -181,6 +181,12 @@ class DeferredSections:
     def seconds_until_quiet(self) -> float:
         return max(self._quiet_until - self._tenant.clock.monotonic(), 0.0)
 
+    def extend_quiet(self) -> None:
+        """Let workers that haven't begun wait a little longer, since the sync is still at work."""
+        if self.seconds_until_quiet:
+            now = self._tenant.clock.monotonic()
+            self._quiet_until = min(now + QUIET_SECONDS, self._first_put_at + MAX_QUIET_SECONDS)
+
     def end_quiet(self) -> None:
         """Let the workers begin at once, since somebody waits for them."""
         if self.seconds_until_quiet:

@@ -11,7 +11,7 @@ import numpy as np
 
 from engine.database.projections.columns.adjacency import Direction
 from engine.database.projections.columns.visibility import Numbers
-from engine.database.read.documents import read_documents, read_sections
+from engine.database.read.documents import analyze_documents, read_sections
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import StepContext
 from engine.memory.lifecycle.documents.relations import plan_relations, write_commands
@@ -160,10 +160,13 @@ class LinkChecker:
 
     @cached_property
     def _linker(self) -> "_Linker":
+        return _Linker(self._view, analyze_documents(self._view, "link index", self._index_documents))
+
+    def _index_documents(self, streams: Iterator[ItemState]) -> LinkIndex:
         index = LinkIndex()
-        for stream in read_documents(self._view):
+        for stream in streams:
             index.add_document(stream.root, _Document(self._view, stream).names.keys)
-        return _Linker(self._view, index)
+        return index
 
 
 class _Linker:
