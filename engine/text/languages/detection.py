@@ -61,12 +61,15 @@ def find_language(text: str) -> str | None:
     starts_with_name = "".join(words[first + 1 : first + 2]).istitle() and words[first].lower() in _LOOK_ALIKES
     first = -1 if starts_with_name else first
     small = [word.lower() for number, word in enumerate(words) if word == word.lower() or number == first]
-    if all(map(str.isascii, small)) and _list_frequent_words().isdisjoint(small):
+    # No language leads by more than this, and most English texts end here.
+    min_lead = max(1, len(small) / _MAX_WORDS_PER_SIGN)
+    foreign_letters = len(small) - sum(map(str.isascii, small))
+    if sum(map(_list_frequent_words().__contains__, small)) + foreign_letters / 2 < min_lead:
         return None
     english = [word for word in map(str.lower, words) if word in STOP_WORDS]
     leads = {language: _measure_lead(language, small, english) for language in read_local_table("words")}
     language = max(leads, key=leads.__getitem__)
-    return language if leads[language] >= max(1, len(small) / _MAX_WORDS_PER_SIGN) else None
+    return language if leads[language] >= min_lead else None
 
 
 @cache

@@ -6,6 +6,7 @@ once. Tantivy's score is then a product of which the statistics of the whole ind
 
 import hashlib
 from base64 import b64encode
+from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cache, lru_cache
@@ -152,15 +153,14 @@ def _number_occurrences(words: list[str]) -> list[str]:
     if len(set(words)) == len(words):
         return words
 
-    counts = dict.fromkeys(words, 0)
-    for word in words:
-        counts[word] += 1
-
-    terms = list(counts)
-    for word, count in counts.items():
-        if count > 1:
-            terms += [occurrence_term(word, occurrence) for occurrence in range(2, count + 1)]
-    return terms
+    counts = Counter(words)
+    further = [
+        f"{word}{_FILLER}{occurrence}" if occurrence in COUNTED_OCCURRENCES else _FILLER  # `occurrence_term`, inlined
+        for word, count in counts.items()
+        if count > 1
+        for occurrence in range(2, count + 1)
+    ]
+    return [*counts, *further]
 
 
 def read_field(searcher: Searcher, name: str, addresses: list[DocAddress]) -> NDArray[np.int64]:
