@@ -1,7 +1,7 @@
 """Find known names in a section of a document.
 
 People type names in any case, but a document is edited text: there, "film" and "Film critics agree" don't name an
-entity called Film. Nor do the words in an address.
+entity called Film. Nor do the words in an address, or in a block of code.
 """
 
 import re
@@ -14,6 +14,7 @@ from engine.text.names.features import Dictionary
 _SHADOW = EntityRef("", key="")
 """Stands for a name that has no entity yet."""
 _LINK_TARGET = re.compile(r"(?<=\])\([^()\s]{1,2000}\)|^ {0,3}\[[^\]\n]{1,300}\]:[ \t]*\S+[ \t]*$", re.MULTILINE)
+_FENCED_CODE = re.compile(r"^[ \t]*```.*?^[ \t]*```", re.DOTALL | re.MULTILINE)
 _OPENING = re.compile(r"(?:\A|[.!?…:;|>\[]|\n\s*\n|(?:\A|\n)\s*(?:[-+*•]|\d+[.)]))[\s\"“«(*_`#]*\Z")
 _WORD_BEFORE, _WORD_AFTER = re.compile(r"(\w+)[ -]\Z"), re.compile(r"[ -](\w+)")
 _CONTEXT_CHARACTERS = 40
@@ -27,7 +28,8 @@ def find_document_names(
     A part of a longer name, known or among the `new_names`, counts only if it has several words and ends that name:
     "Emperor Joseph II" names Joseph II, but "New York Times" doesn't name New York.
     """
-    prose, shadows = blank_addresses(text), Lexicon()
+    prose = blank_addresses(_FENCED_CODE.sub(lambda code: "|" * len(code[0]), text))
+    shadows = Lexicon()
     for name in new_names:
         shadows.add(name, _SHADOW)
     for start, end, entity in find_entities(prose, [*lexicons, shadows], dictionary, is_edited=True):

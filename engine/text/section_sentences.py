@@ -13,6 +13,7 @@ from engine.text.document_names import blank_addresses
 from engine.text.english.grammar import DETERMINER, HE_OR_SHE, SECOND_PERSON
 from engine.text.gazetteer import Lexicon
 from engine.text.names.features import Dictionary
+from engine.text.names.usage import is_frequent
 from engine.text.parsing.paragraphs import split_paragraphs
 from engine.text.passages import Span
 from engine.text.sentences import find_sentences
@@ -23,7 +24,7 @@ _LABEL = re.compile(r"\*\*[^*\n]*\*\*|\[[^\]\n]*\]")
 """In a direction, a bold text is the label of a button, and the text of a link the title of a page."""
 _NEXT_WORD = re.compile(r"(?:\*\*)? [^\W\d_]")
 _MIN_STATEMENT_WORDS = 3
-_SUBJECT_WORDS = 6
+_SUBJECT_WORDS, _MANUAL_SUBJECT_WORDS = 6, 2
 """Words at the start of a sentence among which its subject is."""
 
 
@@ -33,15 +34,18 @@ def find_parsed_sentences(text: str, lexicons: Sequence[Lexicon], dictionary: Di
     >>> from engine.text.gazetteer import EntityRef
     >>> names = Lexicon()
     >>> names.add("Aurora", EntityRef("Aurora"))
-    >>> text = "You can stop Aurora. You may ask Okafor. Aurora stores its logs. The default is 7."
+    >>> text = "You can stop Aurora. You may ask Okafor. Aurora replaces Lumo. The default is 7."
     >>> [text[start:end] for start, end in find_parsed_sentences(text, [names], lambda word: False)]
-    ['You may ask Okafor. Aurora stores its logs.']
+    ['You may ask Okafor. Aurora replaces Lumo.']
     """
     visible = blank_addresses(text)
+    is_manual = "`" in text or SECOND_PERSON.search(text) is not None
+    needs_parse = _SentenceTest(lexicons, dictionary, is_manual=is_manual)
+
     runs = []
     for start, paragraph in split_paragraphs(text):
         spans = [(start + first, start + end) for first, end in find_sentences(paragraph)]
-        for is_needed, group in groupby(spans, lambda span: _needs_parse(_read(visible, span), lexicons, dictionary)):
+        for is_needed, group in groupby(spans, lambda span: needs_parse(_read(visible, span))):
             sentences = list(group)
             if is_needed:
                 runs.append((sentences[0][0], sentences[-1][1]))
@@ -58,26 +62,52 @@ def _read(text: str, span: Span) -> str:
     return text[start:end]
 
 
-def _needs_parse(sentence: str, lexicons: Sequence[Lexicon], dictionary: Dictionary) -> bool:
-    plain = _CODE.sub("_", sentence)
-    opening = _WORD.search(plain)
-    if opening is None:
-        return False
+class _SentenceTest:
+    """Decides whether a sentence of one section is parsed. In a manual, which has code or addresses its reader, most
+    capitals are those of settings and titles, so it takes more there."""
 
-    is_command = dictionary(opening[0].lower()) and not _may_be_subject(plain, opening)
-    is_direction = SECOND_PERSON.search(plain) is not None
-    if is_command or opening[0].lower() in STOP_WORDS:  # Any first word has a capital.
-        plain = plain[: opening.start()] + opening[0].lower() + plain[opening.end() :]
-    if is_direction:
-        plain = _LABEL.sub("_", plain)
+    def __init__(self, lexicons: Sequence[Lexicon], dictionary: Dictionary, *, is_manual: bool) -> None:
+        self._lexicons = lexicons
+        self._dictionary = dictionary
+        self._is_manual = is_manual
 
-    words = list(_WORD.finditer(plain))
-    names = list(_find_capitalized(plain, words))
-    if not all(_is_known(name, lexicons) for _, name in names):
-        return True
+    def __call__(self, sentence: str) -> bool:
+        plain = _CODE.sub("_", sentence)
+        unlabelled = _LABEL.sub("_", plain)
+        opening = _WORD.search(plain)
+        if opening is None or not _WORD.search(unlabelled):
+            return False
 
-    is_statement = not is_direction and "`" not in sentence and len(words) >= _MIN_STATEMENT_WORDS
-    return is_statement and bool(HE_OR_SHE.search(plain) or (names and names[0][0] < _SUBJECT_WORDS))
+        first_word = opening[0].lower()
+        is_opening_word = first_word in STOP_WORDS
+        is_command = not is_opening_word and self._dictionary(first_word) and not _may_be_subject(plain, opening)
+        if is_command or is_opening_word:  # Any first word has a capital.
+            plain = plain[: opening.start()] + first_word + plain[opening.end() :]
+        is_direction = SECOND_PERSON.search(plain) is not None or (is_command and self._is_manual)
+        if is_direction:
+            plain = _LABEL.sub("_", plain)
+
+        words = list(_WORD.finditer(plain))
+        names = list(_find_capitalized(plain, words))
+        if any(self._may_be_new(name) for _, name in names):
+            return True
+        if is_direction or "`" in sentence or len(words) < _MIN_STATEMENT_WORDS:
+            return False
+
+        if HE_OR_SHE.search(plain):
+            return True
+        if self._is_manual:
+            return len(names) > 1 and names[0][0] < _MANUAL_SUBJECT_WORDS
+        return bool(names) and names[0][0] < _SUBJECT_WORDS
+
+    def _may_be_new(self, words: Sequence[str]) -> bool:
+        if any(lexicon.get(" ".join(words)) for lexicon in self._lexicons):
+            return False
+        if not self._is_manual:
+            return True
+        if len(words) == 1 and words[0].istitle() and is_frequent(words[0].lower()):
+            return False
+        return not all(any(it.get(word) or it.get_by_part(word) for it in self._lexicons) for word in words)
 
 
 def _may_be_subject(sentence: str, opening: re.Match[str]) -> bool:
@@ -98,8 +128,3 @@ def _find_capitalized(sentence: str, words: Sequence[re.Match[str]]) -> Iterator
             run.append(word)
     if run:
         yield len(words) - len(run), run
-
-
-def _is_known(words: Sequence[str], lexicons: Sequence[Lexicon]) -> bool:
-    """Return whether some words are the name of an entity."""
-    return any(lexicon.get(" ".join(words)) for lexicon in lexicons)

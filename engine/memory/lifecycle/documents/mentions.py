@@ -4,7 +4,8 @@ The memories of a document are written before its names are known. A name may al
 document, so the text index is searched for the earlier sections that have it.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
+import re
+from collections.abc import Iterable, Iterator, Sequence, Set
 from dataclasses import replace
 from functools import partial
 
@@ -22,11 +23,12 @@ from engine.model.state import ItemState
 from engine.runtime.turns import InTurns
 from engine.text.document_names import find_document_names
 from engine.text.entity_patterns import EntityMention
-from engine.text.gazetteer import ORGANIZATION, Lexicon, to_entity_ref
+from engine.text.gazetteer import ORGANIZATION, Lexicon, fold_for_lookup, to_entity_ref
 
 MAX_EARLIER_TEXTS = 2_000
 """Hits of the text index among which the earlier sections with a new name are searched. Each section is two."""
 _SECTIONS_PER_TURN, _NAMES_PER_TURN = 64, 64
+_VARYING = re.compile(r"[\W_seiy]+")
 
 
 def link_mentions(context: StepContext, batch: Batch) -> InTurns[None]:
@@ -52,17 +54,28 @@ def link_earlier_sections(context: StepContext, entities: Sequence[ItemState], p
         search = partial(_search_events, context, entities[start : start + _NAMES_PER_TURN], position)
         candidates |= yield from read_when_ready(context.tenant, (), search)
     names, versions = Lexicon(), sorted(candidates)
+    spellings = set()
     for entity in map(to_entity_ref, entities):
         for name in (entity.name, *entity.aliases):
             names.add(name, entity)
+            spellings.add(_join_letters(name))
     for start in range(0, len(versions), _SECTIONS_PER_TURN):
         yield
         with context.read_view() as view:
             sections = filter(is_section, view.items(versions[start : start + _SECTIONS_PER_TURN]))
-            naming = [
-                it for it in sections if any(find_document_names(read_plain_text(it), [names], context.dictionary))
-            ]
+            naming = [it for it in sections if _has_name(context, read_plain_text(it), names, spellings)]
         _link_sections(context, [(each, None) for each in naming])
+
+
+def _has_name(context: StepContext, text: str, names: Lexicon, spellings: Set[str]) -> bool:
+    """Most sections that have the words of a name don't have them in a row, which is much quicker to tell."""
+    letters = _join_letters(text)
+    return any(each in letters for each in spellings) and any(find_document_names(text, [names], context.dictionary))
+
+
+def _join_letters(text: str) -> str:
+    """Return the letters and digits of a text in one case, without those that a plural or a possessive may change."""
+    return _VARYING.sub("", text.lower() if text.isascii() else fold_for_lookup(text))
 
 
 def _search_events(context: StepContext, entities: Sequence[ItemState], position: int, view: ReadView) -> set[int]:

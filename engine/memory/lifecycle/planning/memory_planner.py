@@ -8,9 +8,11 @@ from engine.memory.lifecycle.batch import Batch, EventPlan, PendingEvent, StepCo
 from engine.memory.lifecycle.planning.entity_linker import BatchNames, EntityLinker
 from engine.memory.lifecycle.planning.fact_planner import FactPlanner
 from engine.model.commands import Link, Remember, Time
+from engine.model.documents import is_section
 from engine.model.local_time import known_from, known_until, local_time, utc_offset
 from engine.model.messages import inherit_metadata
 from engine.model.references import ItemReference
+from engine.model.state import ItemState
 from engine.text.annotation import ANNOTATION_PROPERTY, LIKELY, Annotation, format_annotation
 from engine.text.control_characters import remove_control_characters
 from engine.text.event_attachments import create_tags
@@ -37,6 +39,9 @@ def plan_memories(context: StepContext, batch: Batch) -> None:
         # A committed event gets no commands: they would give it the names that later events have introduced.
         is_committed = event.id in batch.committed_ids
         event_names = BatchNames(context.state.gazetteer, context.dictionary) if is_committed else names
+        if event.id not in pending and _is_without_news(context, batch, event):
+            plans.append(EventPlan(event, (), None, {}))
+            continue
         linker = EntityLinker(event, event_names, limits, batch.own_names.get(event.owner, ()))
         linker.define_abbreviations(batch.mentions[event.id])
         planner = FactPlanner(event, linker, rejections)
@@ -57,6 +62,12 @@ def plan_memories(context: StepContext, batch: Batch) -> None:
         plans.append(EventPlan(event, (), None, linker.names) if is_committed else plan)
     batch.plans = plans
     batch.rejections += rejections
+
+
+def _is_without_news(context: StepContext, batch: Batch, event: ItemState) -> bool:
+    """Return whether an event is a section that gives no entity or fact. Its known names are linked later."""
+    parse = batch.messages[event.id].parse if is_section(event) and not context.extractor.is_slow else None
+    return parse is not None and not (parse.sentences or batch.mentions[event.id] or batch.facts.get(event.id))
 
 
 def _has_statement(annotation: Annotation | None) -> bool:
