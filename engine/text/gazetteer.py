@@ -69,13 +69,14 @@ class _SurfaceForm:
     name: str
     keys: list[str]
     entity: EntityRef
+    _split_name: Name | None = None
 
     def locate(self, text: NamingText, first: int) -> "_Occurrence | None":
         """Return the occurrence of the name from the word with the index `first` on, if there is one."""
         end = first + len(self.keys)
         if text.keys[first:end] != self.keys:
             return None
-        name = Name(self.name)
+        name = self._split_name = self._split_name or Name(self.name)
         place = text.compare(first, end, name, Part(0, len(self.keys), Form.WHOLE))
         if place is None or place.spelling > (
             Spelling.PLURAL if _has_plural(self.name, self.entity) else Spelling.SAME
@@ -154,7 +155,8 @@ class Lexicon:
     """Maps names to entities. If two entities share a name, the one that was added first is found in texts."""
 
     _by_name: dict[str, list[EntityRef]] = field(default_factory=dict)
-    _by_word: dict[str, list[_SurfaceForm]] = field(default_factory=dict)
+    _by_word: dict[str, dict[str | None, list[_SurfaceForm]]] = field(default_factory=dict)
+    """By the first word, and then by the second if there is one: hundreds of products begin with their maker."""
     _by_part: dict[str, list[EntityRef]] = field(default_factory=dict)
     _by_spelling: dict[str, EntityRef] = field(default_factory=dict)
 
@@ -176,7 +178,12 @@ class Lexicon:
         keys = [] if is_unnamed_speaker(folded) else _list_keys(name)
         # A single Chinese character is a part of too many words to be found in a text.
         if entity is not BLOCKED and keys and (len(folded) > 1 or folded.isascii()):
-            self._by_word.setdefault(keys[0], []).append(_SurfaceForm(compose(name), keys, entity))
+            surfaces = self._by_word.setdefault(keys[0], {}).setdefault(keys[1] if len(keys) > 1 else None, [])
+            surfaces.append(_SurfaceForm(compose(name), keys, entity))
+
+    @property
+    def is_empty(self) -> bool:
+        return not self._by_name
 
     def get(self, name: str) -> EntityRef | None:
         return next(iter(self.get_all(name)), None)
@@ -199,8 +206,10 @@ class Lexicon:
 
     def find_at(self, text: NamingText, first: int) -> Sequence[_Occurrence]:
         """Return the names that a text has from the word with an index on."""
-        if (surfaces := self._by_word.get(text.keys[first])) is None:
+        if (by_second_word := self._by_word.get(text.keys[first])) is None:
             return ()
+        longer = by_second_word.get(text.keys[first + 1], ()) if first + 1 < len(text.keys) else ()
+        surfaces = (*by_second_word.get(None, ()), *longer)
         return [occurrence for surface in surfaces if (occurrence := surface.locate(text, first))]
 
 
@@ -224,10 +233,13 @@ def find_entities(
 ) -> Iterator[tuple[int, int, EntityRef]]:
     """Iterate over the known names in a composed text as start, end and entity. Of equally long names, the first
     lexicon's wins. In a text that `is_edited`, names have their capitals."""
+    filled = [lexicon for lexicon in lexicons if not lexicon.is_empty]
+    if not filled:
+        return
     naming = NamingText(text)
     outer = None
     for first in range(len(naming.words)):
-        occurrences = [occurrence for lexicon in lexicons for occurrence in lexicon.find_at(naming, first)]
+        occurrences = [occurrence for lexicon in filled for occurrence in lexicon.find_at(naming, first)]
         occurrences.sort(key=lambda occurrence: (-occurrence.end, not occurrence.is_literal))
         for occurrence in occurrences:
             is_covered = outer is not None and _covers(outer, occurrence)

@@ -13,7 +13,7 @@ from engine.text.document_names import blank_addresses
 from engine.text.english.grammar import DETERMINER, HE_OR_SHE, SECOND_PERSON
 from engine.text.gazetteer import Lexicon
 from engine.text.names.features import Dictionary
-from engine.text.names.usage import is_frequent
+from engine.text.parsing.names import GIVEN_NAMES
 from engine.text.parsing.paragraphs import split_paragraphs
 from engine.text.passages import Span
 from engine.text.sentences import find_sentences
@@ -26,6 +26,8 @@ _NEXT_WORD = re.compile(r"(?:\*\*)? [^\W\d_]")
 _MIN_STATEMENT_WORDS = 3
 _SUBJECT_WORDS, _MANUAL_SUBJECT_WORDS = 6, 2
 """Words at the start of a sentence among which its subject is."""
+_MAX_MANUAL_WORDS = 12
+"""Words of a manual's statement about known names that is parsed. Longer ones seldom give a fact that is right."""
 
 
 def find_parsed_sentences(text: str, lexicons: Sequence[Lexicon], dictionary: Dictionary) -> list[Span]:
@@ -97,7 +99,7 @@ class _SentenceTest:
         if HE_OR_SHE.search(plain):
             return True
         if self._is_manual:
-            return len(names) > 1 and names[0][0] < _MANUAL_SUBJECT_WORDS
+            return len(names) > 1 and names[0][0] < _MANUAL_SUBJECT_WORDS and len(words) <= _MAX_MANUAL_WORDS
         return bool(names) and names[0][0] < _SUBJECT_WORDS
 
     def _may_be_new(self, words: Sequence[str]) -> bool:
@@ -105,9 +107,14 @@ class _SentenceTest:
             return False
         if not self._is_manual:
             return True
-        if len(words) == 1 and words[0].istitle() and is_frequent(words[0].lower()):
-            return False
-        return not all(any(it.get(word) or it.get_by_part(word) for it in self._lexicons) for word in words)
+        if len(words) > 1 and words[0].lower() in GIVEN_NAMES:
+            return True
+        return any(self._is_new_word(word) for word in words)
+
+    def _is_new_word(self, word: str) -> bool:
+        """Return whether a word looks like a name, unlike `Settings`, `ARN` or `CreateJob`, and is in no known one."""
+        is_name = word.istitle() and (word.lower() in GIVEN_NAMES or not self._dictionary(word.lower()))
+        return is_name and not any(each.get(word) or each.get_by_part(word) for each in self._lexicons)
 
 
 def _may_be_subject(sentence: str, opening: re.Match[str]) -> bool:

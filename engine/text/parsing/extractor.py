@@ -116,6 +116,8 @@ class ParserFactExtractor:
     def _read_section(self, event: ItemState, speech: Speech) -> Iterator[ExtractedFact]:
         """Yield what a document says about things and people by name. Its "I" and its commands are nobody's, and it
         ends nothing that somebody has said: it may be old, or a story. "The team" is another one in each document."""
+        if speech.message.parse and not speech.message.parse.sentences:
+            return
         for fact in self._create_reader(speech).read():
             is_impersonal = _NOBODY not in f"{fact.subject.text} {fact.text} {fact.object and fact.object.text}"
             if (

@@ -34,7 +34,7 @@ _TRAVEL_VERBS = read_words("verbs.classes.travel")
 _VERBS_ONLY_WITH_PERSON = read_words("words.names.verbs_only_with_person")
 _VERBS_WITH_PERSON = read_words("words.names.verbs_with_person")
 _VERBS_WITH_WORK = read_words("words.names.verbs_with_work")
-_GIVEN_NAMES = read_words("given_names.common")
+GIVEN_NAMES = read_words("given_names.common")
 _GREETINGS = read_words("words.names.greetings")
 _THIRD_PERSON = read_words("words.referents.person_pronouns")
 _PERSON_PRONOUNS = _THIRD_PERSON | read_words("words.referents.speaker_words") | {"you"}
@@ -129,7 +129,7 @@ def _is_name_word(token: Token) -> bool:
 
 
 def _is_given_name(token: Token) -> bool:
-    return token.lower in _GIVEN_NAMES and token.text.istitle()
+    return token.lower in GIVEN_NAMES and token.text.istitle()
 
 
 def _find_runs(sentence: Sentence) -> Iterator[Sequence[Token]]:

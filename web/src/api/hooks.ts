@@ -15,11 +15,12 @@ import { refreshTenant, useTenant } from "./tenant";
 
 /** Read data in the current tenant. It is read again when something changes; meanwhile the old data stays.
  *
- * With `isEnabled: false` nothing is read yet. With `user`, it is read as that user. */
+ * With `isEnabled: false` nothing is read yet. With `user`, it is read as that user. `pollMs` says after
+ * how long a result is read again. */
 export function useRead<Result, Variables>(
   operation: Operation<Result, Variables>,
   variables: Variables,
-  { isEnabled = true, user }: { isEnabled?: boolean; user?: string } = {},
+  { isEnabled = true, user, pollMs }: { isEnabled?: boolean; user?: string; pollMs?: (result: Result) => number | false } = {},
 ): UseQueryResult<Result, ApiError> {
   const tenant = useTenant();
   return useQuery<Result, ApiError>({
@@ -28,6 +29,7 @@ export function useRead<Result, Variables>(
       request(operation, variables, tenant, signal, user ? actingFor(user) : undefined),
     placeholderData: keepPreviousData,
     enabled: isEnabled,
+    refetchInterval: ({ state }) => (pollMs && state.data ? pollMs(state.data) : false),
   });
 }
 

@@ -114,7 +114,8 @@ def _link_sections(context: StepContext, sections: Sequence[tuple[ItemState, Seq
                 # A section that is read again loses what an earlier release took for a name. The memory of an imported
                 # note also mentions the entities of its facts, which aren't known here.
                 is_complete = mentions is not None and is_versioned(event)
-                ids = [*filter(None, (each.id for each in mentioned)), *_find_mentioned_subjects(view, memory)]
+                ids = [each.id for each in mentioned if each.id]
+                ids += _find_mentioned_subjects(view, memory) if is_complete else []
                 relations += plan_relations(view, memory, "MENTIONS", {it: {} for it in ids}, is_complete=is_complete)
         if is_last_attempt or not entities:
             write_commands(context, relations)
@@ -134,8 +135,8 @@ def _locate(mentions: Iterable[EntityMention], text: str) -> Iterator[EntityMent
 
 def _find_mentioned_subjects(view: ReadView, memory: ItemState) -> list[str]:
     """Return the ID of a document's subject if a section mentions it, as the first one does without naming it."""
-    mentioned, subjects = (
-        view.expand([memory.root], "out", ["MENTIONS"]),
-        view.expand([memory.stream], "out", ["ABOUT"]),
-    )
+    mentioned = view.expand([memory.root], "out", ["MENTIONS"])
+    if not len(mentioned.ends):
+        return []
+    subjects = view.expand([memory.stream], "out", ["ABOUT"])
     return [each.id for each in view.last_known_items(np.intersect1d(mentioned.ends, subjects.ends))]

@@ -14,6 +14,7 @@ from typing import NamedTuple
 import numpy as np
 import structlog
 
+from engine.database.projections.columns.visibility import Numbers
 from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.backlog import AwaitedEvents
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
@@ -199,21 +200,25 @@ class ConsolidationWorker(Worker):
 
     def find_deferred_position(self, owners: Set[str] | None = None) -> int | None:
         """Return the position of the first deferred section of these owners, or of any, that isn't processed."""
+        columns = self._context.tenant.columns
+        events = self._list_deferred_events()
+        events = events if owners is None else AwaitedEvents(frozenset(owners)).select(columns, events)
+        return int(columns.column("born")[events.min()]) if len(events) else None
+
+    def _list_deferred_events(self) -> Numbers:
+        """Return the unprocessed events of deferred sections, also those that the worker hasn't sorted out yet."""
         if not self.deferred.revision:
-            return None
+            return np.empty(0, np.int64)
         columns = self._context.tenant.columns
         backlog = self._context.state.backlog
         newer = columns.list_recorded(backlog.position, columns.position)
         candidates = np.concatenate([backlog.events, newer[columns.are_of_kinds(newer, ["Event"])]])
-
-        events = np.concatenate([backlog.deferred, candidates[self.deferred.are_deferred(candidates)]])
-        events = events if owners is None else AwaitedEvents(frozenset(owners)).select(columns, events)
-        return int(columns.column("born")[events.min()]) if len(events) else None
+        return np.concatenate([backlog.deferred, candidates[self.deferred.are_deferred(candidates)]])
 
     def find_deferred_groups(self) -> set[GroupKey]:
         """Return the owners and domains that have deferred sections to process."""
         columns = self._context.tenant.columns
-        events = self._context.state.backlog.deferred
+        events = self._list_deferred_events()
         owners = columns.column("owner")[events].astype(np.int64)
         groups = np.unique(owners * len(DOMAINS) + columns.column("domain")[events])
         return {GroupKey(columns.names[it // len(DOMAINS)], DOMAINS[it % len(DOMAINS)]) for it in groups.tolist()}

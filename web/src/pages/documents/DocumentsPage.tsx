@@ -9,6 +9,7 @@ import { CodeText } from "../../ui/CodeText";
 import { TextField } from "../../ui/Field";
 import { Page, Section } from "../../ui/Page";
 import { Empty, ErrorPanel, Skeleton } from "../../ui/States";
+import { BackgroundProgress } from "./BackgroundProgress";
 import { ChangeReport, type Change } from "./ChangeReport";
 import { DocumentRow } from "./DocumentRow";
 import styles from "./documents.module.css";
@@ -45,6 +46,7 @@ function TenantDocuments() {
       }
     >
       <ChangeReport change={change} />
+      {!asOf && <BackgroundProgress />}
       {(search || pages.rows.length > 1 || pages.isPlaceholderData) && (
         <TextField label={text.find} type="search" value={search} onChange={setSearch} />
       )}

@@ -24,6 +24,14 @@ export const text = {
   saved: (key: string, added: number, kept: number, removed: number) =>
     `Saved “${key}”: ${counted(added, "section", "sections")} added, ${kept.toLocaleString()} kept, ${removed.toLocaleString()} removed.`,
   outdated: (count: number) => `${counted(count, "answer is", "answers are")} now outdated.`,
+  // The work after a large sync
+  foundByWords: "All sections are found by their words. The rest follows in the background.",
+  vectors: "Vectors",
+  entities: "Entities, facts and links",
+  sectionsDone: (done: number, count: number) => `${done.toLocaleString()} of ${counted(count, "section", "sections")}`,
+  timeLeft: (seconds: number) =>
+    seconds < 60 ? "Less than a minute is left." : `About ${counted(Math.round(seconds / 60), "minute is", "minutes are")} left.`,
+  waits: (problem: string) => `The work waits: ${problem}`,
   // The page of a document
   document: "Document",
   text: "Text",
