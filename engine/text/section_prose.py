@@ -48,10 +48,11 @@ def split_section(text: str, max_tokens: int, count_tokens: TokenCounter) -> lis
         prose = text
 
     spans = split_passages(prose, max_tokens, lambda parts: count_tokens([_close_gaps(part) for part in parts]))
-    ends = [0, *(end for _, end in spans)]
-    passages = [
-        (span, _close_gaps(prose[max(span[0], done) : span[1]])) for span, done in zip(spans, ends, strict=False)
-    ]
+    passages = []
+    last_end = 0
+    for start, end in spans:
+        passages.append(((start, end), _close_gaps(prose[max(start, last_end) : end])))
+        last_end = end
     return [(span, part) for span, part in passages if _WORD.search(part)] or passages[:1]
 
 

@@ -6,7 +6,7 @@ time are applied by the tenant's read views.
 
 import asyncio
 import time
-from collections.abc import AsyncGenerator, Callable, Coroutine, Iterable
+from collections.abc import AsyncGenerator, Callable, Coroutine, Iterable, Sequence
 from contextlib import nullcontext
 from dataclasses import replace
 from functools import partial
@@ -296,9 +296,16 @@ class Context:
         tenant = await self.get_tenant()
         if isinstance(tenant, Tenant):
             hits = list(items)
-            tenant.deferred_sections.want([item.dense for item in hits])
+            self._want_vectors(tenant, hits)
             tenant.count_use(item.id for item in hits if self.principal.can_change(item.owner, item.domain))
             tenant.link_hits(self.principal, hits)
+
+    def _want_vectors(self, tenant: Tenant, hits: Sequence[ItemState]) -> None:
+        """Let the documents of hits get their vectors first. Those of a partition's copies come from the home."""
+        waiting = set(tenant.deferred_sections.want([item.dense for item in hits]))
+        copies = [item.id for item in hits if item.dense in waiting and tenant.columns.has_copies]
+        if copies and self.route.partitions:
+            self.tenants.copier.want_vectors(self.route.tenant, self.route.partitions, copies)
 
     async def count_search(self, *, is_empty: bool) -> None:
         """Count a search of the caller, for analytics."""

@@ -7,7 +7,7 @@ the background.
 
 import asyncio
 import contextvars
-from collections.abc import Coroutine
+from collections.abc import Coroutine, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any
@@ -15,10 +15,11 @@ from typing import Any
 import structlog
 
 from engine.database.journal.journal import JOURNAL_READ_ERRORS
+from engine.database.read.read_view import ReadView
 from engine.database.write.copies.decision import COPY_DIFFERS
 from engine.database.write.copies.home_reader import read_copies
-from engine.model.home_records import CopyRecord
-from engine.runtime.refusals import RefusedError, describe_for_log
+from engine.model.home_records import COPIER, CopyRecord
+from engine.runtime.refusals import RefusedError, describe_for_log, unwrap
 from engine.runtime.worker import increase_backoff
 from engine.tenant.partitions.journals import name_journal, parse_journal_name
 from engine.tenant.tenant import Tenant
@@ -37,6 +38,8 @@ _REMINDER_SECONDS = 30.0
 no request waits for."""
 _CONCURRENT_CALLS = 16
 """Partitions that one write calls at once. Each stays open meanwhile, and `limits.open_tenants` allows only so many."""
+_MAX_TASKS = 1_000
+"""Background tasks from which no home is told any more which vectors are wanted."""
 
 
 @dataclass(slots=True)
@@ -60,6 +63,7 @@ class HomeCopier:
         self._tasks: set[asyncio.Task[None]] = set()
         self._loop: asyncio.AbstractEventLoop | None = None
         peers.handlers |= {"copy": _receive, "purge": _purge, "settle": self._settle, "open": _do_nothing}
+        peers.handlers["want vectors"] = _want_vectors
 
     def start(self) -> None:
         """Copy in the background from now on."""
@@ -96,6 +100,16 @@ class HomeCopier:
         """Wait until a partition shows the memories of the home's events. Raise `RefusedError` if it takes too long."""
         argument = {"partition": number, "wait_ms": wait_ms, **({} if awaits_deferred else {"awaits_deferred": False})}
         await self._peers.call(tenant, partitions, HOME, "settle", argument)
+
+    def want_vectors(self, tenant: str, partitions: PartitionMap, ids: Sequence[str]) -> None:
+        """Ask the home to embed the documents of these sections first, without waiting for its answer."""
+
+        async def call() -> None:
+            with suppress(RefusedError):  # They then get their vectors in their turn.
+                await self._peers.call(tenant, partitions, HOME, "want vectors", list(ids))
+
+        if self._loop and len(self._tasks) < _MAX_TASKS:
+            self._start_task(call())
 
     async def find_unpurged_places(self, tenant: str, partitions: PartitionMap) -> tuple[str, ...]:
         """Wait until no file of any partition holds erased content. Return where it may be left."""
@@ -221,6 +235,13 @@ class HomeCopier:
                 await asyncio.sleep(_REMINDER_SECONDS)
         finally:
             self._reminded.discard((tenant, partitions.id))
+
+
+async def _want_vectors(home: Tenant, ids: list[str]) -> None:
+    def find_versions(view: ReadView) -> list[int]:
+        return [item.dense for item in map(view.index.item, ids) if item]
+
+    home.deferred_sections.want(unwrap(await home.read(find_versions, COPIER)))
 
 
 # What a partition does for its home

@@ -20,7 +20,11 @@ import { refreshTenant, useTenant } from "./tenant";
 export function useRead<Result, Variables>(
   operation: Operation<Result, Variables>,
   variables: Variables,
-  { isEnabled = true, user, pollMs }: { isEnabled?: boolean; user?: string; pollMs?: (result: Result) => number | false } = {},
+  {
+    isEnabled = true,
+    user,
+    pollMs,
+  }: { isEnabled?: boolean; user?: string; pollMs?: (result: Result) => number | false } = {},
 ): UseQueryResult<Result, ApiError> {
   const tenant = useTenant();
   return useQuery<Result, ApiError>({

@@ -157,18 +157,18 @@ class DeferredSections:
 
     # Order
 
-    def want(self, versions: Sequence[int]) -> None:
-        """Let the documents of these hits get their vectors first, the first hit's before the others."""
+    def want(self, versions: Sequence[int]) -> list[int]:
+        """Let the documents of these hits get their vectors first. Return the hits that wait for theirs."""
         hits = np.array(versions, np.int64)
-        streams = self._tenant.columns.column("stream")[hits[_read_bits(self._lacks_vector, hits)]].tolist()
+        hits = hits[_read_bits(self._lacks_vector, hits)]
+        streams = self._tenant.columns.column("stream")[self._tenant.columns.remove_copies(hits)].tolist()
         with self._lock:
             for stream in reversed(streams):
                 self._wanted_documents.pop(stream, None)
                 self._wanted_documents[stream] = None
             while len(self._wanted_documents) > _MAX_WANTED_DOCUMENTS:
                 del self._wanted_documents[next(iter(self._wanted_documents))]
-        if streams:
-            self.announce()
+        return list(hits.tolist())
 
     def take_wanted(self) -> list[int]:
         """Return the streams of the documents that go first, and forget them."""

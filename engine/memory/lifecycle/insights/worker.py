@@ -166,9 +166,8 @@ class InsightWorker(Worker):
             self._postponed_groups += sorted(deferred_groups)
             written_groups = [key for key in written_groups if key not in deferred_groups]
             self._outdated_groups.update(find_outdated_groups(view, written_groups, changed_memories))
-            self._outdated_groups.update(
-                set(() if self._has_caught_up else find_unranked_groups(view)) - deferred_groups
-            )
+            unranked_groups = set(() if self._has_caught_up else find_unranked_groups(view))
+            self._outdated_groups.update(unranked_groups - deferred_groups)
             groups = dict.fromkeys([*sorted(self._outdated_groups), *written_groups])
             recent = [] if self._has_caught_up else find_recent_groups(view, view.now - _CATCH_UP_DAYS * DAY)
         self._has_caught_up, now = True, self._clock.monotonic()

@@ -19,7 +19,9 @@ export function BackgroundProgress() {
       <p role="status">
         {text.foundByWords} {problem ? text.waits(problem) : text.timeLeft(secondsLeft ?? 0)}
       </p>
-      {sectionsWithoutVectors > 0 && <Stage name={text.vectors} waiting={sectionsWithoutVectors} count={sections} />}
+      {sectionsWithoutVectors > 0 && (
+        <Stage name={text.vectors} waiting={sectionsWithoutVectors} count={sections} />
+      )}
       <Stage name={text.entities} waiting={unreadSections} count={sections} />
     </div>
   );

@@ -28,9 +28,12 @@ export const text = {
   foundByWords: "All sections are found by their words. The rest follows in the background.",
   vectors: "Vectors",
   entities: "Entities, facts and links",
-  sectionsDone: (done: number, count: number) => `${done.toLocaleString()} of ${counted(count, "section", "sections")}`,
+  sectionsDone: (done: number, count: number) =>
+    `${done.toLocaleString()} of ${counted(count, "section", "sections")}`,
   timeLeft: (seconds: number) =>
-    seconds < 60 ? "Less than a minute is left." : `About ${counted(Math.round(seconds / 60), "minute is", "minutes are")} left.`,
+    seconds < 60
+      ? "Less than a minute is left."
+      : `About ${counted(Math.round(seconds / 60), "minute is", "minutes are")} left.`,
   waits: (problem: string) => `The work waits: ${problem}`,
   // The page of a document
   document: "Document",

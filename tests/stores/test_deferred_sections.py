@@ -1,0 +1,132 @@
+"""Sections that a put leaves to the background: their order, who waits for them, and what changes meanwhile."""
+
+import gc
+import threading
+
+import pytest
+
+from engine.database.query.queries import run
+from engine.database.read.read_options import ReadOptions
+from engine.memory.lifecycle.documents import deferred, section_vectors
+from engine.model.commands import EraseItem, Principal
+from engine.model.document_commands import PutDocument, SectionInput
+from engine.runtime.refusals import unwrap
+from engine.tenant.document_writer import write_documents
+from tests.harness.files import find_in_files
+from tests.harness.hash_embedder import EMBEDDER_FAILURE, HashEmbedder
+from tests.harness.waiting import MAX_SECONDS, wait_until
+from tests.harness.worlds.consolidation import ADA, ADMIN, World
+from tests.harness.worlds.memory_vectors import find_vectors
+
+pytestmark = pytest.mark.slow
+
+
+class HeldEmbedder(HashEmbedder):
+    """It holds the calls with a section of a manual until `may_go` is set."""
+
+    def __init__(self):
+        super().__init__()
+        self.may_go = threading.Event()
+        self.is_holding = threading.Event()
+
+    def embed(self, texts):
+        if any(text.startswith("Manual") for text in texts):
+            self.is_holding.set()
+            assert self.may_go.wait(MAX_SECONDS)
+        return super().embed(texts)
+
+
+@pytest.fixture
+def world(tmp_path, monkeypatch):
+    monkeypatch.setattr(deferred, "QUIET_SECONDS", 0.0)
+    monkeypatch.setattr(section_vectors, "_API_SECTIONS", 2)
+    new_world = World(tmp_path, HeldEmbedder())
+    yield new_world
+    new_world.embedder.may_go.set()
+    new_world.tenant.close()
+
+
+def put(world, key, *texts, title="Manual", defers=True):
+    command = PutDocument(key=key, title=title, sections=tuple(SectionInput(text=it) for it in texts), defers=defers)
+    return unwrap(write_documents(world.tenant, [(command, None)], ADA)[0]).ids[0]
+
+
+def list_embedded(world):
+    world.memory_texts()
+    return sorted(text.partition("\n\n")[2] for text in find_vectors(world))
+
+
+def list_notices(world, principal):
+    return list(run(world.tenant, "SEARCH m:Memory SIMILAR TO 'pump' RETURN m.text", {}, principal).notices)
+
+
+def test_messages_and_small_puts_of_the_same_owner_pass_deferred_sections(world):
+    put(world, "pump", "Ask Ilse Quandt about the pump.", "Oil it.", "Dry it.")
+    assert world.embedder.is_holding.wait(MAX_SECONDS)
+
+    world.record("My bike is green.")
+    put(world, "note", "We order from Okafor Tools.", title="Note", defers=False)
+    own_events = ReadOptions(wait_for_memories=True, awaited_owners=frozenset([ADA.id]))
+    entities = unwrap(world.tenant.read_sync(lambda view: view.page(["Entity"], limit=10), ADA, own_events))
+    names = " ".join(str(each.properties["name"]) for each in entities)
+    assert "Okafor Tools" in names
+    assert "Quandt" not in names
+    assert list_notices(world, ADA) == ["3 items have no vector of this embedding model yet: found by words alone"]
+    assert list_notices(world, Principal("bob")) == []
+
+    world.embedder.may_go.set()
+    assert any("Quandt" in str(each.properties["name"]) for each in world.items_of_kind("Entity"))
+    assert len(find_vectors(world)) == 5
+    assert list_notices(world, ADA) == []
+
+
+def test_found_document_goes_first_and_none_is_left_out_after_a_restart(world):
+    for number in range(4):
+        put(world, f"page{number}", f"First of {number}.", f"Second of {number}.")
+    assert world.embedder.is_holding.wait(MAX_SECONDS)
+    world.tenant.deferred_sections.want(world.tenant.deferred_sections.list_unembedded()[-1:].tolist())
+    world.embedder.may_go.set()
+
+    assert len(list_embedded(world)) == 8
+    assert [call[0][-2] for call in world.embedder.calls if call[0].startswith("Manual")] == ["0", "3", "1", "2"]
+
+    world.embedder.calls.clear()
+    world.reopen()
+    assert len(list_embedded(world)) == 8
+    assert world.embedder.calls == []
+
+
+def test_failing_embedder_delays_only_vectors(world):
+    world.embedder.may_go.set()
+    world.embedder.failure = EMBEDDER_FAILURE
+    put(world, "pump", "Ask Ilse Quandt about the pump.")
+
+    def count_entities():
+        return len(unwrap(world.tenant.read_sync(lambda view: view.page(["Entity"], limit=10), ADMIN)))
+
+    wait_until(count_entities)
+    assert find_vectors(world) == {}
+
+    world.embedder.failure = None
+    world.reopen()
+    wait_until(lambda: find_vectors(world))
+
+
+def test_erasure_and_new_version_during_the_embedding_leave_nothing(world):
+    erased = put(world, "secret", "The zyxqvault opens at nine.")
+    assert world.embedder.is_holding.wait(MAX_SECONDS)
+    put(world, "pump", "Oil it.", "Dry it.")
+    put(world, "pump", "Oil it.", "Grease it.")
+    world.write(EraseItem(id=erased), ADMIN)
+    world.embedder.may_go.set()
+
+    assert list_embedded(world) == ["Grease it.", "Oil it."]
+    assert len(world.tenant.stores.vectors.dump()) == 2
+    assert world.tenant.wait_until_purged()
+    assert find_in_files(world.directory, "zyxqvault") == []
+
+    world.embedder.calls.clear()
+    gc.collect()
+    embedders = [each for each in gc.get_objects() if type(each) is section_vectors.SectionEmbedder]
+    assert embedders
+    assert not any("zyxqvault" in passage for each in embedders for passage in list(each._passages))
