@@ -13,10 +13,14 @@ from engine.model.document_commands import PutDocument
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Receipt
 from engine.model.write_budget import WriteBudget
+from engine.runtime.priorities import Priority, Turn
 from engine.runtime.refusals import RefusedError, unwrap
 from engine.runtime.turns import finish
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
+
+_MAX_YIELD_SECONDS = 0.5
+"""Time for which the deferred puts of one request wait for contexts."""
 
 
 @dataclass(slots=True)
@@ -48,7 +52,12 @@ def write_documents(
     planned_bytes = 0
     foreground_characters = tenant.limits.foreground_characters
 
+    # A large sync would take half of the interpreter from each context.
+    is_deferred = any(command.defers for command, _ in commands)
+    turn = Turn(tenant.priorities, Priority.CHAT, _MAX_YIELD_SECONDS if is_deferred else 0.0)
+
     for command, key in commands:
+        turn.give_way()
         try:
             if budget:
                 budget.check(planned_bytes + estimate_bytes(command, budget))
@@ -64,6 +73,7 @@ def write_documents(
         except RefusedError as error:
             outcomes.append(error.refusal)
 
+    turn.give_way()
     requests = [(put.request, put.prepared) for put in outcomes if isinstance(put, _Put)]
     results = iter(tenant.write_prepared(requests) if requests else ())
     return [next(results) if isinstance(outcome, _Put) else outcome for outcome in outcomes]

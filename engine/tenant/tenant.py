@@ -427,7 +427,6 @@ class Tenant:
 
     def prepare(self, request: CommandRequest) -> tuple[CommandRequest, PreparedDecision | None]:
         """Decide the command of a document while others write. Return the arguments for `write_prepared`."""
-        current_turn().give_way()
         request = replace(request, command=self._mask(request.command))
         return request, self.committer.prepare(request)
 
