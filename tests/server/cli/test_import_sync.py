@@ -9,6 +9,7 @@ import pytest
 import memql as client
 from server.cli.importers.folder_sync import PRINTED_LINKS
 from server.cli.options import ExitCode
+from server.documents.sync.writer import BATCH_DOCUMENTS
 from tests.harness.clients.command_line import counts, start_command
 from tests.harness.clients.command_line import memql as memql_fixture
 from tests.harness.document_files import create_pdf, draw
@@ -156,8 +157,10 @@ def test_sync_adopts_a_plain_import_which_then_adds_nothing(memql):
 
 @pytest.mark.slow
 def test_killed_sync_leaves_whole_versions_and_the_next_completes_it(memql):
+    count = 4 * BATCH_DOCUMENTS + 1
+
     def write_version(version):
-        return write(memql, {f"{n}.md": f"{n} first {version}\n\n{n} second {version}" for n in range(40)})
+        return write(memql, {f"{n}.md": f"{n} first {version}\n\n{n} second {version}" for n in range(count)})
 
     write(memql, {"gone.md": "gone"})
     sync(memql, write_version("old"))
@@ -170,10 +173,10 @@ def test_killed_sync_leaves_whole_versions_and_the_next_completes_it(memql):
     assert process.returncode == -signal.SIGKILL
 
     sections = [text.split() for text in list_texts(memql) if text != "gone"]
-    assert (len(sections), len({(n, version) for n, _, version in sections})) == (80, 40)
+    assert (len(sections), len({(n, version) for n, _, version in sections})) == (2 * count, count)
     done = sum(version == "new" for *_, version in sections) // 2
-    assert sync(memql, folder) == {"unchanged": done, "changed": 40 - done, "removed": 1}
-    assert list_texts(memql) == sorted(f"{n} {part} new" for n in range(40) for part in ("first", "second"))
+    assert sync(memql, folder) == {"unchanged": done, "changed": count - done, "removed": 1}
+    assert list_texts(memql) == sorted(f"{n} {part} new" for n in range(count) for part in ("first", "second"))
 
 
 @pytest.mark.slow

@@ -1,6 +1,7 @@
 """A sync sends its files in batches, and a large one leaves its vectors to the background."""
 
 import asyncio
+import itertools
 import json
 import threading
 from pathlib import Path
@@ -22,6 +23,7 @@ from tests.harness.waiting import MAX_SECONDS
 
 pytestmark = pytest.mark.slow
 
+TENANT_NUMBERS = itertools.count()
 PROGRESS = "{ documentProgress { sections sectionsWithoutVectors unreadSections } }"
 SEARCH = 'query ($text: String!) { search(input: {text: $text, kinds: ["Memory"]}) { nodes { __typename } } }'
 
@@ -58,8 +60,10 @@ def server(tmp_path_factory, may_embed):
 
 
 @pytest.fixture
-def tenant(request):
-    return request.node.name.replace("_", "-")[5:35].strip("-")
+def tenant(server):
+    name = f"shop-{next(TENANT_NUMBERS)}"
+    assert CliRunner().invoke(app, ["tenants", "create", name, "--url", server.url]).exit_code == ExitCode.OK
+    return name
 
 
 def write_pages(folder, count, filler=""):
@@ -123,12 +127,12 @@ def test_long_page_is_deferred_by_the_server(server, tenant, tmp_path, may_embed
 
 
 @pytest.mark.parametrize("count", [12, 30], ids=["write-bytes", "body-bytes"])
-def test_limits_refuse_only_their_own_file(server, tmp_path, monkeypatch, count):
+def test_limits_refuse_only_their_own_file(server, tenant, tmp_path, monkeypatch, count):
     monkeypatch.setattr(writer, "FOREGROUND_CHARACTERS", 0)
     write_pages(tmp_path, count, "It boils water. " * 180)
     (tmp_path / "003-long.md").write_text("A line.\n\n" * 51)
 
-    result = sync(server, f"limits-{count}", tmp_path)
+    result = sync(server, tenant, tmp_path)
     assert count_files(result, ExitCode.PARTLY) == {"added": count, "refused": 1}
     assert "003-long.md" in result.stderr
 
