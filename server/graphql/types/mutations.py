@@ -183,7 +183,7 @@ MUTATIONS: Sequence[MutationEntry] = (
         cost=Cost(weight=100),
     ),
     MutationEntry(
-        "putDocuments", PutDocument,
+        "putDocuments", None,
         "Puts several documents in one commit. Each is a journal record of its own, and succeeds or fails by itself.",
         cost=Cost(weight=100, multipliers=["input.documents"]),
     ),

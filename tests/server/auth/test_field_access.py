@@ -112,6 +112,9 @@ MUTATIONS: Mapping[str, Inputs] = {
         {"key": "manual", "text": "Tea is hot."},
         {"key": "manual", "text": "Tea is cold.", "owner": "bob"},
     ],
+    "putDocuments": [
+        {"documents": [{"key": "manual", "text": "Tea is hot."}, {"key": "manual", "text": "Tea.", "owner": "bob"}]}
+    ],
     "removeDocument": [{"key": "manual", "owner": "bob"}, {"key": "manual", "domain": "ORGANIZATION"}],
     "ask": [{"question": "the secret recipe?"}],
     "forgetItem": [{"id": "%private-recipe"}, {"id": "%private-gone"}],
