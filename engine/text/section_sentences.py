@@ -23,11 +23,12 @@ _CODE = re.compile(r"`[^`\n]*`")
 _LABEL = re.compile(r"\*\*[^*\n]*\*\*|\[[^\]\n]*\]")
 """In a direction, a bold text is the label of a button, and the text of a link the title of a page."""
 _NEXT_WORD = re.compile(r"(?:\*\*)? [^\W\d_]")
+_FIGURE = re.compile(r"[ $€£]\d")
 _MIN_STATEMENT_WORDS = 3
 _SUBJECT_WORDS, _MANUAL_SUBJECT_WORDS = 6, 2
 """Words at the start of a sentence among which its subject is."""
-_MAX_MANUAL_WORDS = 12
-"""Words of a manual's statement about known names that is parsed. Longer ones seldom give a fact that is right."""
+_MAX_SHORT_WORDS = 12
+"""Words of a statement that is parsed for a figure, or in a manual for known names. Longer ones give few facts."""
 
 
 def find_parsed_sentences(text: str, lexicons: Sequence[Lexicon], dictionary: Dictionary) -> list[Span]:
@@ -36,7 +37,7 @@ def find_parsed_sentences(text: str, lexicons: Sequence[Lexicon], dictionary: Di
     >>> from engine.text.gazetteer import EntityRef
     >>> names = Lexicon()
     >>> names.add("Aurora", EntityRef("Aurora"))
-    >>> text = "You can stop Aurora. You may ask Okafor. Aurora replaces Lumo. The default is 7."
+    >>> text = "You can stop Aurora. You may ask Okafor. Aurora replaces Lumo. The default is fine."
     >>> [text[start:end] for start, end in find_parsed_sentences(text, [names], lambda word: False)]
     ['You may ask Okafor. Aurora replaces Lumo.']
     """
@@ -96,10 +97,11 @@ class _SentenceTest:
         if is_direction or "`" in sentence or len(words) < _MIN_STATEMENT_WORDS:
             return False
 
-        if HE_OR_SHE.search(plain):
+        is_short = len(words) <= _MAX_SHORT_WORDS
+        if HE_OR_SHE.search(plain) or (is_short and _FIGURE.search(plain)):  # "The fee is 5 euros."
             return True
         if self._is_manual:
-            return len(names) > 1 and names[0][0] < _MANUAL_SUBJECT_WORDS and len(words) <= _MAX_MANUAL_WORDS
+            return is_short and len(names) > 1 and names[0][0] < _MANUAL_SUBJECT_WORDS
         return bool(names) and names[0][0] < _SUBJECT_WORDS
 
     def _may_be_new(self, words: Sequence[str]) -> bool:

@@ -17,7 +17,7 @@ def test_progress_is_shown_until_the_work_is_done(browser: Browser, tmp_path) ->
     may_respond = threading.Event()
     with serve_api(lambda handler: may_respond.wait(MAX_SECONDS) and valid_response(handler)) as api:
         embedding = {"embedder": "openai", "embedding.base_url": api.url, "embedding.dimensions": WIDTH}
-        server = ServerProcess(tmp_path, consolidate=True, fact_extractor="rules", **embedding)
+        server = ServerProcess(tmp_path, **embedding)
         server.start()
         try:
             server.execute(PUT)

@@ -1,6 +1,5 @@
 """Sections that a put leaves to the background: their order, who waits for them, and what changes meanwhile."""
 
-import gc
 import threading
 
 import pytest
@@ -53,6 +52,7 @@ def put(world, key, *texts, title="Manual", defers=True):
 
 def list_embedded(world):
     world.memory_texts()
+    assert world.tenant.wait_for_stores(MAX_SECONDS)
     return sorted(text.partition("\n\n")[2] for text in find_vectors(world))
 
 
@@ -76,7 +76,7 @@ def test_messages_and_small_puts_of_the_same_owner_pass_deferred_sections(world)
 
     world.embedder.may_go.set()
     assert any("Quandt" in str(each.properties["name"]) for each in world.items_of_kind("Entity"))
-    assert len(find_vectors(world)) == 5
+    assert len(list_embedded(world)) == 5
     assert list_notices(world, ADA) == []
 
 
@@ -125,8 +125,4 @@ def test_erasure_and_new_version_during_the_embedding_leave_nothing(world):
     assert world.tenant.wait_until_purged()
     assert find_in_files(world.directory, "zyxqvault") == []
 
-    world.embedder.calls.clear()
-    gc.collect()
-    embedders = [each for each in gc.get_objects() if type(each) is section_vectors.SectionEmbedder]
-    assert embedders
-    assert not any("zyxqvault" in passage for each in embedders for passage in list(each._passages))
+    assert "zyxqvault" not in str(world.tenant._lifecycle._vectors._sections._passages)

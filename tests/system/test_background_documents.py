@@ -34,7 +34,7 @@ def test_kill_during_the_embedding_loses_nothing_and_partitions_copy_the_vectors
 
     api.default = respond
     embedding = {"embedder": "openai", "embedding.base_url": api.url, "embedding.dimensions": WIDTH}
-    server = ServerProcess(tmp_path, consolidate=True, fact_extractor="rules", **embedding)
+    server = ServerProcess(tmp_path, **embedding)
     server.start()
     try:
         server.execute('mutation { createTenant(input: {name: "shop", partitions: 2}) { __typename } }')

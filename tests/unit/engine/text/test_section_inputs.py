@@ -44,5 +44,5 @@ def test_directions_are_parsed_only_for_new_names():
 
 
 def test_statements_about_names_are_parsed():
-    text = "Mark leads the team. He joined in spring. Lumo stores the logs."
+    text = "Mark leads the team. He joined in spring. Lumo stores the logs. The fee is 5 euros."
     assert list_parsed(f"{text} The default is seven.") == [text]
