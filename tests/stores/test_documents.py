@@ -135,6 +135,32 @@ def test_facts_come_and_go_with_their_sections(world):
     assert author.facts() == [*said, "The restocking fee is 7 euros"]
 
 
+@pytest.mark.parametrize("is_statement_refused", [False, True])
+@pytest.mark.slow
+def test_many_mentions_share_a_record_and_end_one_by_one(tmp_path, is_statement_refused):
+    limits = {"curated_steps": 5} if is_statement_refused else {}
+    world = World(tmp_path, None, load_parser(), **limits)
+    author = Author(world)
+
+    def read_mentions():
+        return [author.relations(section, "MENTIONS") for section in author.sections()]
+
+    texts = [f"Ship crate{number}x from Rome to Oslo." for number in range(40)]
+    author.put(*texts)
+    author.facts()
+    mentions = read_mentions()
+    assert min(map(len, mentions)) >= 2
+    records = world.tenant.record_feed.read_records(0)
+    assert any(record.relation_runs for record in records) != is_statement_refused
+
+    world.write(EraseItem(id=author.sections()[0].properties["external_key"]), author.principal)
+    author.put(*texts[1:-1])
+    author.facts()
+    assert [[it.id for it in own] for own in read_mentions()][1:] == [[it.id for it in own] for own in mentions[2:-1]]
+    world.tenant.close()
+    assert not find_in_files(tmp_path, "crate0x")
+
+
 def test_a_version_can_be_undone(world):
     author = Author(world)
     author.put("Oil it.", "Dry it.")

@@ -25,7 +25,7 @@ from engine.model.erased_content import ErasedContent, erase_frames
 from engine.model.record_format import GENESIS, RecordDamage, decode_record, mark_missing_content
 from engine.runtime.clock import SystemClock
 from engine.runtime.refusals import unwrap
-from engine.tenant.document_writer import write_document
+from engine.tenant.document_writer import write_documents
 from engine.tenant.tenant import Tenant
 from tests.harness.example_counts import scale_examples
 from tests.harness.files import find_in_files
@@ -48,7 +48,8 @@ def open_tenant(directory):
 
 def put(tenant, texts, key="handbook", headings=("Moorings for visiting boats",)):
     sections = tuple(SectionInput(text=text, headings=headings) for text in texts)
-    unwrap(write_document(tenant, PutDocument(key=key, title=TITLE, source=SOURCE, sections=sections), ADMIN))
+    command = PutDocument(key=key, title=TITLE, source=SOURCE, sections=sections)
+    unwrap(*write_documents(tenant, [(command, None)], ADMIN))
 
 
 def read_items(tenant):

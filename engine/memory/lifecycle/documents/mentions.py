@@ -5,6 +5,7 @@ document, so the text index is searched for the earlier sections that have it.
 """
 
 import re
+from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence, Set
 from dataclasses import replace
 from functools import partial
@@ -13,7 +14,7 @@ import numpy as np
 
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import Batch, StepContext
-from engine.memory.lifecycle.documents.relations import plan_relations, write_commands
+from engine.memory.lifecycle.documents.relations import plan_relations, write_commands, write_mentions
 from engine.memory.lifecycle.entities.entity_names import read_plain_text
 from engine.memory.lifecycle.planning.entity_linker import BatchNames, EntityLinker
 from engine.memory.lifecycle.store_reads import read_when_ready, wait_for_texts
@@ -101,7 +102,8 @@ def _link_sections(context: StepContext, sections: Sequence[tuple[ItemState, Seq
         with context.read_view() as view:
             context.state.update_entities(view)
             names = BatchNames(context.state.gazetteer, context.dictionary)
-            entities, relations = list[Command](), list[Command]()
+            entities: list[Command] = []
+            relations: defaultdict[tuple[str, str], list[Command]] = defaultdict(list)
             for event, mentions in sections:
                 if (memory := _find_memory(view, event)) is None:
                     continue
@@ -115,9 +117,11 @@ def _link_sections(context: StepContext, sections: Sequence[tuple[ItemState, Seq
                 # note also mentions the entities of its facts, which aren't known here.
                 is_complete = mentions is not None and is_versioned(event)
                 ids = [*filter(None, (each.id for each in mentioned)), *_find_mentioned_subjects(view, memory)]
-                relations += plan_relations(view, memory, "MENTIONS", {it: {} for it in ids}, is_complete=is_complete)
+                commands = plan_relations(view, memory, "MENTIONS", {it: {} for it in ids}, is_complete=is_complete)
+                relations[memory.owner, memory.domain] += commands
         if is_last_attempt or not entities:
-            write_commands(context, relations)
+            for own_commands in relations.values():
+                write_mentions(context, own_commands, view.position)
             return
         write_commands(context, entities)  # A private section gets its own entity for one of the organization.
 

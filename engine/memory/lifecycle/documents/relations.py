@@ -8,11 +8,15 @@ from engine.database.journal.provenance import read_creations, read_endings
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import WORKER, StepContext
 from engine.memory.lifecycle.proposals.proposal_writer import check_result
-from engine.model.commands import CONSOLIDATION_ID, Command, Relate, RetireRelation, ReviseRelation, Values
+from engine.model.commands import CONSOLIDATION_ID, Command, Curate, Relate, RetireRelation, ReviseRelation, Values
+from engine.model.record_format import Receipt
+from engine.model.relation_runs import MIN_RUN_ROWS
 from engine.model.state import ItemState, RelationState
+from engine.runtime.clock import generate_ascending_ids
 
 _COMMANDS_PER_COMMIT = 256
 """More would keep other writers waiting."""
+_STATEMENT = "// what the sections of documents mention"
 
 
 def plan_relations(
@@ -57,6 +61,26 @@ def write_commands(context: StepContext, commands: Iterable[Command]) -> None:
     for start in range(0, len(requests), _COMMANDS_PER_COMMIT):
         for result in context.tenant.write_batch(requests[start : start + _COMMANDS_PER_COMMIT], WORKER):
             check_result(context, result)
+
+
+def write_mentions(context: StepContext, commands: Sequence[Command], read_at: int) -> None:
+    """Write the commands on the relations of sections with one owner and domain. Many new relations share a record,
+    in which they form a run: one with a record of its own takes ten times the space."""
+    write_commands(context, (command for command in commands if not isinstance(command, Relate)))
+
+    clock = context.tenant.clock
+    additions = [command for command in commands if isinstance(command, Relate)]
+    for start in range(0, len(additions), _COMMANDS_PER_COMMIT):
+        steps = tuple(additions[start : start + _COMMANDS_PER_COMMIT])
+        if len(steps) >= MIN_RUN_ROWS:
+            ids = tuple(generate_ascending_ids("rel", len(steps), clock.now(), clock.entropy))
+            statement = Curate(statement=_STATEMENT, read_at=read_at, read=(), steps=steps, new_ids=ids)
+            (result,) = context.tenant.write_batch([(statement, None)], WORKER)
+            if isinstance(result, Receipt):
+                check_result(context, result)
+                continue
+        # If an end was forgotten meanwhile, only its relations are left out.
+        write_commands(context, steps)
 
 
 def _read_relations(view: ReadView, source: ItemState, kind: str) -> list[RelationState]:
