@@ -83,6 +83,13 @@ def import_files(
             help="With --sync: whether every context of their readers has the documents. Default: each stays as it is.",
         ),
     ] = None,
+    links: Annotated[
+        bool | None,
+        typer.Option(
+            "--links/--no-links",
+            help="With --sync: report broken links. Default: yes, unless a folder of over 500 files is unchanged.",
+        ),
+    ] = None,
     label: Annotated[
         str | None, typer.Option(metavar="NAME", help="For GraphML: label of nodes that have none. Default: Node.")
     ] = None,
@@ -107,8 +114,8 @@ def import_files(
 
     The format of a file, a .zip or a folder is recognized by its content: exports of ChatGPT, Claude, Slack, Telegram
     and WhatsApp; transcripts of Claude Code and Codex; OpenAI messages and ShareGPT; CSV and TSV; Markdown and text;
-    PDF, DOCX, XLSX, PPTX, ODT, HTML and mail; scans and photos of text; WebVTT and SRT; records of mem0 and of the MCP
-    memory server. What is skipped is counted.
+    PDF, DOCX, XLSX, PPTX, ODT, HTML, reStructuredText and mail; scans and photos of text; WebVTT and SRT; records of
+    mem0 and of the MCP memory server. What is skipped is counted.
 
     MemQL's own format is JSONL, or a JSON list. Each line is an event; only its content is required:
 
@@ -162,12 +169,14 @@ def import_files(
         from server.cli.importers.folder_sync import FolderSync, sync_folders
 
         syncs = [
-            FolderSync(Path(file), options, domain and domain.upper(), collection, dry_run, strict, wait, always)
+            FolderSync(Path(file), options, domain and domain.upper(), collection, dry_run, strict, wait, always, links)
             for file in files
         ]
         raise typer.Exit(sync_folders(connection, syncs, output_format))
     if collection:
         raise typer.BadParameter("it needs --sync", param_hint="--collection")
+    if links is not None:
+        raise typer.BadParameter("it needs --sync and a folder", param_hint="--links")
     if always is not None:
         raise typer.BadParameter("it needs --sync and a folder", param_hint="--always")
     if not source_format and (graphs := inputs.find_graphs()):
