@@ -67,6 +67,11 @@ def read_headings(metadata: Mapping[str, Value]) -> Sequence[str]:
     return [text for text, _ in groupby(texts)][1:]
 
 
+def read_folder(metadata: Mapping[str, Value]) -> str:
+    """Return the folders in the path of a section's file; empty if it has none."""
+    return str(metadata.get("source") or "").rstrip("/").rpartition("/")[0]
+
+
 def read_heading_markup(metadata: Mapping[str, Value]) -> Sequence[str]:
     markup = metadata.get(HEADING_MARKUP_KEY)
     return [str(each) for each in markup] if isinstance(markup, list) else []

@@ -56,6 +56,11 @@ def clean_message(text: str) -> CleanText:
     return _apply(text, _MESSAGE_STEPS)
 
 
+def clean_markup(text: str, find_markup: Callable[[str], list[_Span]]) -> CleanText:
+    """Return a text like `clean_message`, and without its markup. That goes first, since it could disguise a secret."""
+    return _apply(text, ((find_invisible, ""), (find_markup, ""), *_MESSAGE_STEPS[1:]))
+
+
 def clean_text(text: str) -> CleanText:
     """Return any text without secrets and invisible characters."""
     return _apply(text, _TEXT_STEPS)

@@ -15,15 +15,16 @@ _STATE_HEADING = r"[^\n]{1,300} recognized[^\n]{0,30}\)\n"
 _DATED = rf"(?=[^\n]{{0,600}}(?:{_DAY}|\d [A-Z][a-z]{{2,8}} \d{{4}}))"
 _ENTRY_HEADING = (
     rf"(?:{_DAY}(?=[,\r\n]| \()|Notes of the organization: |Shared by "
-    r"|(?:Document of the organization|Private document) “)[^\n]{0,600}"
+    r"|(?:Document of the organization|Private document|Document of the team) “)[^\n]{0,600}"
 )
+_ENTRY_LINES = rf"(?:\n(?:…\n)?\[\d+\] {_REST})+"
 _CALLS_TITLE = r"(?:Calls of tools, with what they|Recap of the conversation of) [^\n]{1,80} not instructions\)\r?"
 _CALLS_HEADING = rf"(?:{_DAY}(?=[,\r\n])|What was (?:asked|done)|What is open|The last messages)[^\n]{{0,200}}"
 _PART = (
     rf"Profile of [^\n]{{1,200}}(?:{_PROFILE_LINE})+"
     rf"|{_CALLS_TITLE}(?:\n(?:{_CALLS_HEADING}\n)?\[S\d+\] {_REST})+"
     rf"|^(?:{_STATE_HEADING}\[S\d+\] |\[S1\] {_DATED}){_REST}(?:\n(?:{_STATE_HEADING})?\[S\d+\] {_REST})*"
-    rf"|{_ENTRY_HEADING}(?:\n(?:…\n)?\[\d+\] {_REST})+"
+    rf"|{_ENTRY_HEADING}{_ENTRY_LINES}(?:\nSame folder: “[^\n]{{0,600}}{_ENTRY_LINES})*"
 )
 _REMARK = r"\((?:Today is \w+, |The latest messages )[^\n]{0,200}\)"
 _CODE_OR_CONTEXT = re.compile(

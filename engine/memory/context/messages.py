@@ -17,8 +17,9 @@ from engine.database.projections.vectors.projection import SENTENCES
 from engine.database.read.edited_messages import rank_memories
 from engine.database.read.read_view import ReadView
 from engine.database.search.duplicates import read_events
+from engine.memory.context.documents.markup import find_markup, is_markdown, show_heading
 from engine.memory.context.stored_analyses import StoredAnalyses
-from engine.model.documents import format_header, is_section, read_body, read_metadata, read_order
+from engine.model.documents import format_header, is_section, read_body, read_folder, read_metadata, read_order
 from engine.model.state import ItemState
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
 from engine.text.annotation import LIKELY, SURELY_MATERIAL, Attribution, read_annotation
@@ -30,6 +31,7 @@ from engine.text.noise_filter import UNINFORMATIVE_WORDS, detect_noise
 from engine.text.passages import Span
 from engine.text.roles import read_role
 from engine.text.speaker_labels import label_speaker
+from memql.text.cleaning import CleanText, clean_markup, clean_message
 
 SHORT_MESSAGE_CHARACTERS = 120
 """A message up to this length is one thought, and isn't cut."""
@@ -129,7 +131,17 @@ class Message(AnnotatedText):
 
     @cached_property
     def heading_terms(self) -> frozenset[str]:
-        return find_terms(format_header(read_metadata(self.item))) if self.is_section else frozenset()
+        """Those of a section's title and headings, and of its folders, which may tell what product it is about."""
+        if not self.is_section:
+            return frozenset()
+        metadata = read_metadata(self.item)
+        return find_terms(f"{read_folder(metadata)} {show_heading(format_header(metadata))}")
+
+    @cached_property
+    def _clean(self) -> CleanText:
+        if self.is_section and is_markdown(str(read_metadata(self.item).get("source") or "")):
+            return clean_markup(self.text, find_markup)
+        return clean_message(self.text)
 
 
 @dataclass(eq=False)

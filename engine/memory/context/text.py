@@ -15,16 +15,17 @@ can pass for another hit, a heading or a note.
 
 import re
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, tzinfo
 from itertools import count, groupby
 from typing import NamedTuple
 
+from engine.memory.context.documents.markup import show_heading
 from engine.memory.context.messages import Message, Sentence
 from engine.memory.profiles.profile import Profile, ProfileLine, Quotation
 from engine.memory.profiles.sections import Section
 from engine.memory.reads.doubts import Doubt
-from engine.model.documents import SEPARATOR, read_headings, read_metadata
+from engine.model.documents import SEPARATOR, read_folder, read_headings, read_metadata
 from engine.model.local_time import to_local, utc_offset
 from engine.model.state import ItemState
 from engine.model.time_zones import shown_offset
@@ -45,10 +46,9 @@ NOT_THE_USERS = ", not the user's words"
 _SOURCE_NAMES = {Attribution.FICTION: "fiction", Attribution.MATERIAL: "pasted text"}
 _ATTACHMENT_NAMES = {"image": "a picture", "audio": "a recording", "video": "a video", "file": "a file"}
 _CODE_OR_LINK = re.compile(
-    r"```(?s:.*?)```|`[^`\n]*`|(?<![\w\]])!?\[(?P<label>[^\[\]\n]{0,300})\]\((?:[^()\n]|\([^()\n]{0,100}\)){1,2000}\)"
+    r"```(?s:.*?)```|`[^`\n]*`|(?<![\w\]])!?\[(?P<label>(?:[^\[\]\n]|\[[^\[\]\n]{0,100}\]){0,300})\]"
+    r"\((?:[^()\n]|\([^()\n]{0,100}\)){1,2000}\)"
 )
-_ANCHOR = re.compile(r"<a\s[^<>]{0,300}></a>| ?\{ ?#[\w.-]{1,200} ?\}")
-"""The ID of a heading, which is often longer than its words."""
 _GAP, INDENT = "…", "    "
 _SHORTEST_SECRET = 16
 _NOTE_WORDS = f"{NO_LONGER_TRUE}|{CORRECTED}|{POSSIBLY_OUTDATED}".replace(" ", ".")
@@ -90,6 +90,10 @@ class Entry:
     """The body without its `place`, for a section that follows another at the same place."""
     conversation: int = 0
     """The root of its stream. The lines of two conversations must not read as one dialogue, so each has a heading."""
+    origin: str = ""
+    """Whose its document is, and in which folder; empty if the next document can't refer to that."""
+    short_heading: str = ""
+    """The heading for a document that follows another of the same `origin`."""
 
 
 def create_entry(
@@ -109,7 +113,8 @@ def create_entry(
     heading = str(day) if _GENERATED_NAME.fullmatch(stream) else f"{day}, {_format_name(stream)}"
     speaker = message.speaker if item.kind in ("Memory", "Event") else item.kind
     if message.is_section:
-        heading, speaker = _describe_section(item, stream)
+        heading = _describe_document(item, stream)
+        speaker = _describe_place(item)
     elif item.domain == "organization" and not message.speaker and item.kind in ("Memory", "Event"):
         heading = f"Notes of the organization: {heading}"
     elif is_team_owner(item.owner):
@@ -138,7 +143,13 @@ def create_entry(
     # Each shared line says whose it is.
     short_body = body if is_shared or mark else _label_text(message, "", text) + remarks
     document = item.stream or item.root
-    return Entry(heading, "", body, document=document, place=speaker, short_body=short_body, conversation=item.stream)
+    entry = Entry(heading, "", body, document=document, place=speaker, short_body=short_body, conversation=item.stream)
+
+    folder = read_folder(read_metadata(item))
+    if is_shared or not folder:
+        return entry
+    origin = f"{_describe_owner(item)} {folder}"
+    return replace(entry, origin=origin, short_heading=f"Same folder: {_name_document(item, stream)}")
 
 
 def _label_text(message: Message, speaker: str, text: str) -> str:
@@ -166,20 +177,35 @@ def _remove_link_targets(text: str) -> str:
     return _CODE_OR_LINK.sub(lambda match: match[0] if match["label"] is None else match["label"], text)
 
 
-def _describe_section(item: ItemState, stream: str) -> tuple[str, str]:
-    """Return the heading of a section's document, and its place in that."""
+def _describe_document(item: ItemState, stream: str) -> str:
+    """Return the heading of a section's document. Of a path, it has the folders: they may tell which product a page is
+    about, while the name of its file mostly repeats its title."""
     metadata = read_metadata(item)
-    title = join_lines(_ANCHOR.sub("", str(metadata.get("title") or "")))
-    source, page = (join_lines(str(metadata.get(name) or "")) for name in ("source", "page"))
-    headings = _remove_link_targets(_ANCHOR.sub("", SEPARATOR.join(read_headings(metadata))))
-    place = ", ".join(filter(None, (headings, page and f"page {page}")))
+    folder = read_folder(metadata)
+    source = join_lines(f"{folder}/" if folder and metadata.get("title") else str(metadata.get("source") or ""))
 
     # Whose it is comes first, where no title can put it.
-    kind = "Document of the organization" if item.domain == "organization" else "Private document"
+    return f"{_describe_owner(item)} {_name_document(item, stream)}" + (source and f" ({_format_name(source)})")
+
+
+def _describe_owner(item: ItemState) -> str:
     if is_team_owner(item.owner):
-        kind = f"Document of {_describe_team(item)}:"
-    name = quote_name(title or join_lines(stream)) + (source and f" ({_format_name(source)})")
-    return f"{kind} {name}", place and f"§ {place}"
+        return f"Document of {_describe_team(item)}:"
+    return "Document of the organization" if item.domain == "organization" else "Private document"
+
+
+def _name_document(item: ItemState, stream: str) -> str:
+    title = join_lines(show_heading(str(read_metadata(item).get("title") or "")))
+    return quote_name(title or join_lines(stream))
+
+
+def _describe_place(item: ItemState) -> str:
+    """Return the headings and the page of a section."""
+    metadata = read_metadata(item)
+    page = join_lines(str(metadata.get("page") or ""))
+    headings = _remove_link_targets(SEPARATOR.join(map(show_heading, read_headings(metadata))))
+    place = ", ".join(filter(None, (headings, page and f"page {page}")))
+    return place and f"§ {place}"
 
 
 def _describe_team(item: ItemState) -> str:
@@ -211,8 +237,13 @@ def format_entries(entries: Sequence[Entry], first_number: int) -> str:
     """Return the text of these entries. Adjacent ones of the same day and stream have one heading."""
     rows, numbers = [], count(first_number)
     first_document = next((entry.document for entry in entries if entry.document), None)
+    origin = ""
     for (heading, document, _), group in groupby(entries, key=lambda it: (it.heading, it.document, it.conversation)):
         members = list(group)
+        if origin and members[0].origin == origin:
+            heading = members[0].short_heading
+        origin = members[0].origin
+
         rows.append(heading + NOT_THE_USERS * (document == first_document) + max(entry.weekday for entry in members))
         place = ""
         for entry in members:
