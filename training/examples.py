@@ -59,8 +59,9 @@ def open_histories(directory: Path, histories: Mapping[str, History]) -> Iterato
 
 
 @contextmanager
-def open_tenant(directory: Path) -> Iterator[Tenant]:
-    environment = Environment(SystemClock(), Limits(read_ms=_WAIT_MS), embedder=open_embedder("minilm"))
+def open_tenant(directory: Path, *, has_vectors: bool = True) -> Iterator[Tenant]:
+    embedder = open_embedder("minilm") if has_vectors else None
+    environment = Environment(SystemClock(), Limits(read_ms=_WAIT_MS), embedder=embedder)
     registry = TenantRegistry(directory, environment)
     try:
         with registry.use("default", create=False) as tenant:

@@ -174,7 +174,7 @@ def test_the_weights_are_fitted(tmp_path):
 
     command = [sys.executable, "-m", "training.documents", file]
     output = subprocess.run(command, cwd=Path(__file__).parents[2], check=True, capture_output=True, text=True).stdout
-    assert output.count("_WEIGHTS, from ") == 3
+    assert output.count("_WEIGHTS, from ") == 4
     gate = output.partition("DOCUMENT_NEED_WEIGHTS")[2].splitlines()
     _, now, fitted = next(line for line in gate if line.startswith("meaning  ")).split()
     assert 0 < float(fitted) != float(now)

@@ -4,6 +4,9 @@
 
 The files are those that `bench.passages` reads. A question without evidence needs no document, unless its type is
 `unanswerable`: give such messages too, also with `turns`. The weight of a file is 1 by default.
+
+An entry with `synced` has no documents: its `source` names a data directory within DIRECTORY, into which a large folder
+was synced with `embedder=none`.
 """
 
 import argparse
@@ -32,6 +35,7 @@ from engine.memory.context.documents.need import measure_need
 from engine.memory.context.documents.search import search_sections
 from engine.memory.context.documents.spread import read_spread_signals
 from engine.memory.context.documents.turns import embed_turns
+from engine.memory.context.documents.word_need import NEAREST_SECTIONS, read_word_signals
 from engine.memory.context.request import USUAL_TOKENS, Request
 from training.examples import Example, create_example, open_tenant, read_as
 from training.weights import fit, parse_file, write_table
@@ -42,7 +46,7 @@ _MIN_RUNS = 4
 _SHARES_OF_DOCUMENTS = (1, 0.1, 0.01)
 """The gate also learns from parts of each handbook, since chance matches are rarer in a small one."""
 _INVERSE_REGULARIZATION = 30
-_CHOSEN = ("bias", "second hop", "time", "caller's weights")
+_CHOSEN = ("bias", "second hop", "near copy", "time", "caller's weights")
 
 
 class Observation(NamedTuple):
@@ -111,7 +115,7 @@ def fit_sections(sets: Sequence[Sequence[Case]], factors: Sequence[float]) -> di
 
 def _read_choice(case: Case) -> Iterator[Example]:
     candidates = case.find_candidates()
-    needed = [[_overlaps(each.sentence.text, evidence) for each in candidates] for evidence in case.evidence]
+    needed = [[_overlaps(each.sentence.visible_text, evidence) for each in candidates] for evidence in case.evidence]
     if any(map(any, needed)):
         rows = [_to_row(each.signals, module.SECTION_WEIGHTS) for each in candidates]
         yield create_example(np.array(rows, np.float64), needed)
@@ -136,10 +140,22 @@ def fit_need(sets: Sequence[Sequence[Case]], factors: Sequence[float]) -> dict[s
 
 def _read_needs(case: Case) -> Iterator[Observation]:
     case.session.query_vectors.prepare([case.text])
-    for share in _SHARES_OF_DOCUMENTS:
+    for share in _SHARES_OF_DOCUMENTS if case.view.embedder else ():
         sections = case.select_documents(share)
         if need := measure_need(case.view, case.session.query_vectors, case.text, sections, case.turns):
             yield Observation(need.signals, bool(case.evidence))
+
+
+def fit_word_need(sets: Sequence[Sequence[Case]], factors: Sequence[float]) -> dict[str, float]:
+    """Fit the same for a tenant without an embedder."""
+    return _fit_logistic(module.WORD_NEED_WEIGHTS, _read_word_needs, sets, factors)
+
+
+def _read_word_needs(case: Case) -> Iterator[Observation]:
+    words = case.view.word_query(case.text)
+    nearest, _ = words.search(mask=case.sections, limit=NEAREST_SECTIONS)
+    signals = read_word_signals(case.view, case.text, words, nearest, case.sections, case.turns)
+    yield Observation(signals, bool(case.evidence))
 
 
 def _fit_logistic(
@@ -157,14 +173,23 @@ def _fit_logistic(
     return {name: round(float(weight), 2) + 0.0 for name, weight in zip(table, model.coef_[0], strict=True)}
 
 
-TABLES = {"SECTION_WEIGHTS": fit_sections, "SPREAD_WEIGHTS": fit_spread, "DOCUMENT_NEED_WEIGHTS": fit_need}
+TABLES = {
+    "SECTION_WEIGHTS": fit_sections,
+    "SPREAD_WEIGHTS": fit_spread,
+    "DOCUMENT_NEED_WEIGHTS": fit_need,
+    "WORD_NEED_WEIGHTS": fit_word_need,
+}
 """Each is fitted with the results of those before it."""
 
 
 def _open_cases(stack: ExitStack, directory: Path, file: Path) -> Iterator[Case]:
     for number, entry in enumerate(read_entries(file)):
         questions = [each for each in entry["questions"] if each["type"] != "unanswerable"]
-        if "documents" in entry and any(each["evidence"] for each in questions):
+        if entry.get("synced"):
+            tenant = stack.enter_context(open_tenant(directory / entry["source"], has_vectors=False))
+            view = stack.enter_context(read_as(tenant, _USER))
+            yield from (Case(view, question) for question in questions)
+        elif "documents" in entry and any(each["evidence"] for each in questions):
             path = directory / entry.get("source", f"{file.name}-{number}")
             with open_documents(path, entry["documents"]):
                 print(f"{len(entry['documents'])} documents, {len(questions)} questions", flush=True)

@@ -4,7 +4,7 @@ For a question: who said it, when it was said, what time it tells of, how long i
 itself. For any search: how important it is, how recent, and how much it is used.
 """
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from functools import partial
@@ -17,7 +17,6 @@ from engine.database.read.read_view import ReadView
 from engine.database.search.passages import PassageQuery, find_passages
 from engine.database.search.question_parser import Question
 from engine.database.search.ranking import MIN_BEST_RELEVANCE, Boost, DenseIds, Fusion, ScaledScores, Scores
-from engine.database.search.weights import SEARCH_WEIGHTS
 from engine.model.state import ItemState
 from engine.text.time_expressions import DAY, TimeSpan, find_time_spans, mentions_time
 from memql.types.values import micros
@@ -59,9 +58,9 @@ class QuestionBoosts:
         self._passage_query = passage_query
         self._accounts: dict[bytes, list[_Account]] = {}
 
-    def boosts(self, candidates: DenseIds, question_shares: Scores) -> list[Boost]:
+    def boosts(self, candidates: DenseIds, question_shares: Scores, weights: Mapping[str, float]) -> list[Boost]:
         """Return the boosts for these candidates. `question_shares` says how much of each only asks."""
-        question, weights = self._question, SEARCH_WEIGHTS
+        question = self._question
         boosts = [Boost("question", weights["question"], lambda _: question_shares)]
         if not question.asks_for_reply and self._log_passages(candidates).any():
             boosts.append(Boost("length", weights["length"], self._log_passages))

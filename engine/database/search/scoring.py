@@ -23,9 +23,10 @@ from engine.database.search.query_vectors import QueryVectors
 from engine.database.search.question_parser import Question
 from engine.database.search.ranking import DenseIds, Fusion, Ranking, Replies, Scores, Signal, rank_candidates
 from engine.database.search.second_hop import Hop, SecondHop
+from engine.database.search.section_signals import estimate_cosines, match_sections
 from engine.database.search.sentences import rescore_long_texts
 from engine.database.search.signals import Background, SearchSignal, Vector
-from engine.database.search.weights import SEARCH_WEIGHTS
+from engine.database.search.weights import SEARCH_WEIGHTS, SECTION_SEARCH_WEIGHTS
 from engine.embedding.calibration import REFERENCE
 from engine.runtime.refusals import RefusedError, unwrap
 from engine.text.time_expressions import TimeSpan
@@ -45,12 +46,14 @@ _NO_HOP_NOTICE = "the best hits have more relations than `limits.expand_relation
 
 
 class SearchScorer:
-    """The state of one search: the best items of each signal so far, and the signals that will score all candidates."""
+    """The state of one search: the best items of each signal so far, and the signals that will score all candidates.
+    Only a context's search of sections has a `background`."""
 
     def __init__(
         self, view: ReadView, keep: Mask, question: Question | None, max_candidates: int, background: Background | None
     ) -> None:
         self._background = background
+        self._weights = SEARCH_WEIGHTS | SECTION_SEARCH_WEIGHTS if background else SEARCH_WEIGHTS
         self._view = view
         self._keep = keep
         self._groups = _split_shared(view, keep)
@@ -63,6 +66,7 @@ class SearchScorer:
         self._passage_query = NO_PASSAGE_QUERY
         self._text_vectors: QueryVectors | None = None
         """Set if the search is by the meaning of a text."""
+        self._section_matches: dict[bytes, Scores] = {}
         self._chains: list[Chains] = []
         self._neighbour_cache: dict[bytes, tuple[DenseIds, DenseIds]] = {}
 
@@ -118,18 +122,38 @@ class SearchScorer:
                 groups = _split_shared(self._view, self._context_mask())
                 context_hits = _merge_hits([query.search(mask=group, limit=MAX_WORD_MATCHES) for group in groups])
                 neighbour_scores = partial(look_up_scores, context_hits)
-            weight = SEARCH_WEIGHTS["neighbour"]
-            reply_weights = weight + (SEARCH_WEIGHTS["question before"] - weight) * traits.question_shares(previous)
+            weight = self._weights["neighbour"]
+            reply_weights = weight + (self._weights["question before"] - weight) * traits.question_shares(previous)
             context_scores = reply_weights * neighbour_scores(previous) + weight * neighbour_scores(following)
             return (own_scores(dense_ids) + context_scores).astype(np.float32)
 
         self._add_hits(signal, best)
-        stream_weight = SEARCH_WEIGHTS["stream of a list"] if question.asks_for_several else SEARCH_WEIGHTS["stream"]
+        stream_weight = self._weights["stream of a list"] if question.asks_for_several else self._weights["stream"]
         self._signals += [
-            Signal("words", signal.weight * SEARCH_WEIGHTS["words"], scores_with_neighbours, query.full_score),
+            Signal("words", signal.weight * self._weights["words"], scores_with_neighbours, query.full_score),
             Signal("stream", signal.weight * stream_weight, self._stream_scores(matches, scores)),
-            Signal("names", signal.weight * SEARCH_WEIGHTS["names"], traits.name_counts),
+            Signal("names", signal.weight * self._weights["names"], traits.name_counts),
         ]
+        if self._background:
+            self._signals.append(
+                Signal("section", signal.weight * self._weights["whole section"], self._match_sections)
+            )
+
+    def _match_sections(self, dense_ids: DenseIds) -> Scores:
+        key = dense_ids.tobytes()
+        if key not in self._section_matches:
+            words = self._passage_query.look_up_words(self._view)
+            self._section_matches[key] = match_sections(self._view, words, dense_ids)
+        return self._section_matches[key]
+
+    def _fill_cosines(self, signal: Signal, own: Signal, dense_ids: DenseIds) -> Scores:
+        """Return the scores of a signal of meaning, with estimates for the sections that have no vector. `own` is the
+        signal of their own vectors."""
+        cosines = (signal.calibrated_scores or signal.scores)(dense_ids)
+        lacks_vector = (own.scores(dense_ids) == 0) & self._view.stores.texts.traits.are_sections(dense_ids)
+        if not lacks_vector.any():
+            return cosines
+        return estimate_cosines(cosines, ~lacks_vector, self._match_sections(dense_ids))
 
     def _search_words(self, query: WordQuery, group: Mask) -> tuple[DenseIds, Hits]:
         """Return the candidates by the words of a question, and all matches whose scores count."""
@@ -242,8 +266,10 @@ class SearchScorer:
         if self._question is None:
             self._signals.append(cosines.create_signal(signal.weight))
         else:
-            weight, context_weight = (signal.weight * SEARCH_WEIGHTS[name] for name in ("meaning", "meaning around"))
-            self._signals += cosines.create_question_signals(weight, context_weight, self._find_neighbours)
+            weight, context_weight = (signal.weight * self._weights[name] for name in ("meaning", "meaning around"))
+            own, around = cosines.create_question_signals(weight, context_weight, self._find_neighbours)
+            for each in (own, around):
+                self._signals.append(replace(each, ranked_scores=partial(self._fill_cosines, each, own)))
 
     # Context
 
@@ -356,7 +382,7 @@ class SearchScorer:
             stock_replies = candidates[is_stock]
             # A stock reply answers no more than a question does.
             shares = np.maximum(self._find_question_shares(candidates, question), is_stock)
-            boosts = QuestionBoosts(self._view, question, self._passage_query).boosts(candidates, shares)
+            boosts = QuestionBoosts(self._view, question, self._passage_query).boosts(candidates, shares, self._weights)
             replies = self._find_replies(candidates, shares)
         boosts += create_item_boosts(self._view, fusion)
         is_shared = self._view.scope.shared.owners

@@ -11,11 +11,12 @@ doc2dial, XQuAD and the evaluation of chunking.
 
     ./run train hops LINKED:2 HANDBOOK SINGLE --write
 
-`SECTION_WEIGHTS`, `SPREAD_WEIGHTS` and `DOCUMENT_NEED_WEIGHTS` are written by the last one. SUPPORT has 300 questions
-about five knowledge bases, LINKED those 192, and SINGLE half of those 405. Each also has messages that need no
-document, 750 in all, mostly from strangers' chats.
+`SECTION_WEIGHTS`, `SPREAD_WEIGHTS`, `DOCUMENT_NEED_WEIGHTS` and `WORD_NEED_WEIGHTS` are written by the last one. SUPPORT
+has 300 questions about five knowledge bases, LINKED those 192, and SINGLE half of those 405. MANUALS has 73 about
+fourteen of Amazon's guides without vectors, of which 30 are model-labelled. The sets also have messages that need no
+document, mostly from strangers' chats. The second and the third table were fitted without MANUALS.
 
-    ./run train documents SUPPORT LINKED SINGLE --write
+    ./run train documents SUPPORT LINKED SINGLE MANUALS --data DIRECTORY --write
 
 The other tables were chosen by the benchmarks on the same data. One set serves all kinds of conversation.
 """
@@ -45,6 +46,16 @@ SEARCH_WEIGHTS = {
     "second hop": 2.0,  # The factor for its probability as a target.
 }
 """The score of a message."""
+
+SECTION_SEARCH_WEIGHTS = {
+    "names": 0.0,
+    "length": 0.0,  # A section is long because it is a table or a list, and those have many of the answers.
+    "neighbour": 0.15,  # Among many pages, a run of fair matches would hide the one line that answers.
+    "stream": 0.2,
+    "stream of a list": 0.2,
+    "whole section": 0.5,  # Its share of the words, in all of its passages and in the names of its folders.
+}
+"""What differs when a context searches the sections of documents."""
 
 ORIGIN_WEIGHTS = {
     "bias": -0.3,
@@ -115,16 +126,22 @@ SENTENCE_WEIGHTS = {
 
 SECTION_WEIGHTS = {
     "bias": -9.0,
-    "meaning": 2.4,  # The cosine of its passage with the request.
-    "words": 4.7,  # Its share of the request's words, with those of its headings.
-    "meaning of its section": 1.8,  # That of the best passage.
-    "words of its section": 2.4,
-    "meaning before it": 3.8,  # An answer follows what introduces its subject, also in the next section.
-    "words of its lead-in": 1.9,  # Of a question, a heading, or a line that ends in a colon.
-    "section": 0.7,  # The z-score of its section in the search.
+    "meaning": 3.7,  # The cosine of its passage with the request.
+    "words": 2.8,  # Its share of the request's words, with those of its headings.
+    "meaning of its section": 0.8,  # That of the best passage.
+    "words of its section": 1.5,
+    "meaning before it": 2.3,  # An answer follows what introduces its subject, also in the next section.
+    "words of its lead-in": 2.7,  # Of a question, a heading, or a line that ends in a colon.
+    "section": 0.6,  # The z-score of its section in the search.
     "second hop": 1.0,  # What it gains as the answer in a target; see `HOP_SENTENCE_WEIGHTS`.
-    "question": -1.4,
-    "length": 0.7,
+    "own words": 2.7,  # Without those of its headings.
+    "phrases": 0.7,  # The share of the request's words that it has in the same pairs.
+    "heading": 1.5,  # The share of its heading that the request has: a page on a special case has further words.
+    "code": -2.5,
+    "row": 0.5,
+    "near copy": -2.0,  # A better section of another document says almost the same.
+    "question": -2.0,
+    "length": 0.4,
     "time": 1.2,
     "caller's weights": 1.0,
 }
@@ -226,6 +243,21 @@ DOCUMENT_NEED_WEIGHTS = {
     "words of their sections": 3.08,  # The share of its words in the sections that are nearest to the turns.
 }
 """The log odds that a request needs the documents."""
+
+WORD_NEED_WEIGHTS = {
+    "bias": -10.88,
+    "words": 8.05,  # The best share of its words in a section.
+    "known words": 1.86,  # The share of those that any text has.
+    "familiar words": 9.69,  # A handbook has the words of its subject often, and others here and there.
+    "words of headings": 2.68,  # Their share in the headings of the best sections.
+    "phrases": 9.5,  # The share of its pairs of words that these sections have.
+    "length": 0.79,
+    "sections": -1.74,  # Of the logarithm of their number: among many, some section has any words.
+    "after turns": 0.24,
+    "short, after turns": -0.88,
+    "words of their sections": 2.35,
+}
+"""Likewise without vectors."""
 
 FACT_WEIGHTS = {
     "words": 0.25,

@@ -215,7 +215,7 @@ class Hits:
 
 def measure_length(sentence: Sentence) -> float:
     """Return the logarithm of a sentence's length beyond a usual one."""
-    return math.log(max(len(sentence.text), _USUAL_CHARACTERS) / _USUAL_CHARACTERS)
+    return math.log(max(len(sentence.visible_text), _USUAL_CHARACTERS) / _USUAL_CHARACTERS)
 
 
 def _read_needs(request: Request) -> dict[Ask, float]:

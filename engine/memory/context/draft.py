@@ -129,7 +129,7 @@ class Draft:
 
     def may_fit(self, sentences: Iterable[Sentence], max_bytes: int) -> bool:
         """Return False if the words of these sentences alone are too long, which is quick to tell."""
-        return self.size + sum(len(each.text) for each in sentences if each not in self.sentences) <= max_bytes
+        return self.size + sum(len(each.visible_text) for each in sentences if each not in self.sentences) <= max_bytes
 
     def measure_sections(self, sections: Sequence[Message]) -> int:
         """Return the room that these sections need, also after further lines."""

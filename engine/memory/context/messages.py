@@ -5,6 +5,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
+from itertools import pairwise
 
 import numpy as np
 import orjson
@@ -17,9 +18,17 @@ from engine.database.projections.vectors.projection import SENTENCES
 from engine.database.read.edited_messages import rank_memories
 from engine.database.read.read_view import ReadView
 from engine.database.search.duplicates import read_events
-from engine.memory.context.documents.markup import find_markup, is_markdown, show_heading
+from engine.memory.context.documents.markup import find_markup, is_markdown, remove_link_targets, show_heading
 from engine.memory.context.stored_analyses import StoredAnalyses
-from engine.model.documents import format_header, is_section, read_body, read_folder, read_metadata, read_order
+from engine.model.documents import (
+    format_header,
+    is_section,
+    read_body,
+    read_folder,
+    read_headings,
+    read_metadata,
+    read_order,
+)
 from engine.model.state import ItemState
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
 from engine.text.annotation import LIKELY, SURELY_MATERIAL, Attribution, read_annotation
@@ -56,8 +65,17 @@ _READING_LABELS = {
 
 def find_terms(text: str) -> frozenset[str]:
     """Return the terms of the text index for those words of a text that say something."""
+    return frozenset(_list_terms(text))
+
+
+def find_phrases(text: str) -> frozenset[tuple[str, str]]:
+    """Return the pairs of those terms that follow each other."""
+    return frozenset(pairwise(_list_terms(text)))
+
+
+def _list_terms(text: str) -> list[str]:
     words = (word for word in normalize_words(text).split() if word not in UNINFORMATIVE_WORDS)
-    return frozenset(ANALYZER.analyze(" ".join(words)))
+    return ANALYZER.analyze(" ".join(words))
 
 
 NEGATIONS = find_terms("no not never")
@@ -138,6 +156,13 @@ class Message(AnnotatedText):
         return find_terms(f"{read_folder(metadata)} {show_heading(format_header(metadata))}")
 
     @cached_property
+    def last_heading_terms(self) -> frozenset[str]:
+        """Those of the heading right above a section, or else of its title."""
+        metadata = read_metadata(self.item)
+        headings = [str(metadata.get("title") or ""), *read_headings(metadata)]
+        return find_terms(show_heading(headings[-1]))
+
+    @cached_property
     def _clean(self) -> CleanText:
         if self.is_section and is_markdown(str(read_metadata(self.item).get("source") or "")):
             return clean_markup(self.text, find_markup)
@@ -160,8 +185,17 @@ class Sentence(AnnotatedSentence):
         return has_cue
 
     @cached_property
+    def visible_text(self) -> str:
+        """Its text; in a section, without the targets of links, whose words would match by chance."""
+        return remove_link_targets(self.text) if self.message.is_section else self.text
+
+    @cached_property
     def terms(self) -> frozenset[str]:
-        return find_terms(self.text)
+        return find_terms(self.visible_text)
+
+    @cached_property
+    def phrases(self) -> frozenset[tuple[str, str]]:
+        return find_phrases(self.visible_text)
 
     @cached_property
     def names(self) -> frozenset[str]:

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from itertools import islice, takewhile
 
 from engine.memory.context.corpus import Corpus
+from engine.memory.context.documents.tables import complete_row
 from engine.memory.context.messages import NEGATIONS, Message, Sentence
 from engine.text.english import cues
 from engine.text.labels.labels import Act
@@ -97,8 +98,8 @@ def _find_frames(sentence: Sentence) -> Iterator[Sentence]:
             frames.append(each for each in (*before, *reversed(message.sentences)) if each.is_own)
     if sentence.is_in_quotes:
         frames.append(each for each in before if '"' in each.text or "“" in each.text)
-    if message.is_section and message.text[: sentence.end].rpartition("\n")[2].startswith("|"):
-        frames.append(each for each in reversed(before) if each.text.startswith("|"))  # the names of the columns
+    if message.is_section:
+        yield from complete_row(sentence)
     if _is_in_block(sentence):
         line_start = message.text.rfind("\n", 0, sentence.start)
         frames.append(each for each in reversed(before) if each.start > line_start)

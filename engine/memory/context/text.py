@@ -20,7 +20,7 @@ from datetime import UTC, tzinfo
 from itertools import count, groupby
 from typing import NamedTuple
 
-from engine.memory.context.documents.markup import show_heading
+from engine.memory.context.documents.markup import remove_link_targets, show_heading
 from engine.memory.context.messages import Message, Sentence
 from engine.memory.profiles.profile import Profile, ProfileLine, Quotation
 from engine.memory.profiles.sections import Section
@@ -45,10 +45,6 @@ NOT_THE_USERS = ", not the user's words"
 """What ends the heading of the first document."""
 _SOURCE_NAMES = {Attribution.FICTION: "fiction", Attribution.MATERIAL: "pasted text"}
 _ATTACHMENT_NAMES = {"image": "a picture", "audio": "a recording", "video": "a video", "file": "a file"}
-_CODE_OR_LINK = re.compile(
-    r"```(?s:.*?)```|`[^`\n]*`|(?<![\w\]])!?\[(?P<label>(?:[^\[\]\n]|\[[^\[\]\n]{0,100}\]){0,300})\]"
-    r"\((?:[^()\n]|\([^()\n]{0,100}\)){1,2000}\)"
-)
 _GAP, INDENT = "…", "    "
 _SHORTEST_SECRET = 16
 _NOTE_WORDS = f"{NO_LONGER_TRUE}|{CORRECTED}|{POSSIBLY_OUTDATED}".replace(" ", ".")
@@ -126,7 +122,7 @@ def create_entry(
         speaker = f"{speaker} ({mark})".lstrip()
     text = _join_sentences(message, sentences)
     if message.is_section and not has_links:
-        text = _remove_link_targets(text)
+        text = remove_link_targets(text)
     if message.is_section and "|" in text:
         text = _TABLE_ROW.sub(lambda row: _PADDING.sub(lambda run: run[0][:3] if run[1] else " ", row[0]), text)
     text = f"\n{INDENT}> ".join(filter(str.strip, _quote(text).splitlines()))
@@ -173,10 +169,6 @@ def _mark_unasserted(sentences: Sequence[Sentence]) -> str:
     return f"partly {names}" if names and None in sources else names
 
 
-def _remove_link_targets(text: str) -> str:
-    return _CODE_OR_LINK.sub(lambda match: match[0] if match["label"] is None else match["label"], text)
-
-
 def _describe_document(item: ItemState, stream: str) -> str:
     """Return the heading of a section's document. Of a path, it has the folders: they may tell which product a page is
     about, while the name of its file mostly repeats its title."""
@@ -203,7 +195,7 @@ def _describe_place(item: ItemState) -> str:
     """Return the headings and the page of a section."""
     metadata = read_metadata(item)
     page = join_lines(str(metadata.get("page") or ""))
-    headings = _remove_link_targets(SEPARATOR.join(map(show_heading, read_headings(metadata))))
+    headings = remove_link_targets(SEPARATOR.join(map(show_heading, read_headings(metadata))))
     place = ", ".join(filter(None, (headings, page and f"page {page}")))
     return place and f"§ {place}"
 

@@ -157,11 +157,17 @@ class WordQuery:
             self._visibility_filter or Query.const_score_query(Query.all_query(), 0.0), self._filtered_count
         )
 
-    @property
+    @cached_property
     def word_shares(self) -> dict[str, float]:
         """The share of each term of the query in the weight of all that some document has."""
         total = max(self.full_score, sum(self._weights.values()))
         return {word: weight / total for word, weight in self._weights.items()}
+
+    @property
+    def familiarity(self) -> float:
+        """How usual the words are in the caller's documents: 0 if none has any of them, and 1 if all have all."""
+        logarithms = [math.log1p(frequency) for frequency, _ in self._words]
+        return math.fsum(logarithms) / (len(logarithms) * math.log1p(self._size.documents) or 1)
 
     def _look_up(self, word: str) -> list[tuple[str, int]]:
         """Return the terms that the index has for the occurrences of a word, each with its number of documents."""

@@ -7,10 +7,12 @@ sentence before it, which may be the question that it answers. The classifier kn
 import math
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
+from functools import partial
 
 import numpy as np
 
 from engine.database.search.ranking import MIN_BEST_RELEVANCE, MIN_RELEVANCE, Ranking
+from engine.database.search.section_signals import estimate_cosines
 from engine.database.search.weights import SECTION_WEIGHTS
 from engine.memory.context.candidates import (
     Candidate,
@@ -22,8 +24,9 @@ from engine.memory.context.candidates import (
 )
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.documents.chains import find_rises, list_targets
-from engine.memory.context.documents.sentences import is_lead_in, is_link_list, remove_copies
-from engine.memory.context.messages import Message, Sentence
+from engine.memory.context.documents.sentences import find_near_copies, is_lead_in, is_link_list, remove_copies
+from engine.memory.context.documents.tables import complete_row, find_row
+from engine.memory.context.messages import Message, Sentence, find_phrases
 from engine.memory.context.request import Request
 from engine.model.state import ItemState
 
@@ -35,10 +38,15 @@ def find_section_candidates(corpus: Corpus, request: Request, ranking: Ranking) 
     """Return the sentences of the best sections of a ranking, the best first. `corpus` has the ranking's query."""
     sentences = list(read_sentences(corpus, _find_sections(corpus, request, ranking)))
     cosines = np.zeros(len(sentences), np.float32)
+    has_vector = np.zeros(len(sentences), np.bool_)
     if sentences and corpus.query.vector is not None:
-        cosines = corpus.calibration.convert_matches(corpus.read_vectors(sentences) @ corpus.query.vector)
+        vectors = corpus.read_vectors(sentences)
+        cosines = corpus.calibration.convert_matches(vectors @ corpus.query.vector)
+        has_vector = vectors.any(axis=1)
 
-    signals = dict(_read_signals(corpus, dict(zip(sentences, cosines.tolist(), strict=True))))
+    words = {each: _match_words(corpus, _read_terms(each)) for each in sentences}
+    meanings = estimate_cosines(cosines, has_vector, np.array([*words.values()], np.float32))
+    signals = dict(_read_signals(corpus, dict(zip(sentences, meanings.tolist(), strict=True)), words))
     if not signals:
         return []
 
@@ -52,7 +60,8 @@ def find_section_candidates(corpus: Corpus, request: Request, ranking: Ranking) 
         sentence: sum(SECTION_WEIGHTS[name] * value for name, value in own.items()) for sentence, own in signals.items()
     }
     rises = find_rises([*list_targets(corpus, ranking, signals)], scores)
-    relevances = hits.read_relevances(rows, np.array([own["meaning"] for own in signals.values()]))
+    known = dict(zip(sentences, np.where(has_vector, cosines, 0).tolist(), strict=True))
+    relevances = hits.read_relevances(rows, np.array([known[each] for each in signals]))
     has_match = bool(ranking.default_min_relevance < math.inf or cosines.max() >= MIN_BEST_RELEVANCE)
 
     candidates = []
@@ -78,7 +87,20 @@ def _find_sections(corpus: Corpus, request: Request, ranking: Ranking) -> list[I
     return sections
 
 
-def _read_signals(corpus: Corpus, cosines: Mapping[Sentence, float]) -> Iterator[tuple[Sentence, dict[str, float]]]:
+def _read_terms(sentence: Sentence) -> frozenset[str]:
+    """Return the terms of a sentence with those of its headings, and in a table with those of its row and header."""
+    return sentence.terms.union(sentence.message.heading_terms, *(each.terms for each in complete_row(sentence)))
+
+
+def _match_words(corpus: Corpus, terms: frozenset[str]) -> float:
+    """Return the share of the request's words that are among these terms."""
+    shares = corpus.words.word_shares
+    return math.fsum(shares[term] for term in terms.intersection(shares))
+
+
+def _read_signals(
+    corpus: Corpus, cosines: Mapping[Sentence, float], words: Mapping[Sentence, float]
+) -> Iterator[tuple[Sentence, dict[str, float]]]:
     """Yield those of the sentences that can answer something, with their signals."""
     best_cosines: defaultdict[Message, float] = defaultdict(float)
     for sentence, cosine in cosines.items():
@@ -86,11 +108,11 @@ def _read_signals(corpus: Corpus, cosines: Mapping[Sentence, float]) -> Iterator
     sections = {each.message.item.dense: each.message for each in cosines}
     corpus.load_neighbours(list(sections))
     shares = corpus.words.word_shares
-
-    def match_words(terms: frozenset[str]) -> float:
-        return sum(shares[term] for term in sorted(terms.intersection(shares)))
+    match_words = partial(_match_words, corpus)
+    phrases = find_phrases(corpus.query.words)
 
     section_words = {each: match_words(each.terms | each.heading_terms) for each in sections.values()}
+    near_copies = find_near_copies(list(sections.values()), shares.keys())
     for sentence, cosine in cosines.items():
         section = sentence.message
         if is_link_list(sentence):
@@ -99,11 +121,17 @@ def _read_signals(corpus: Corpus, cosines: Mapping[Sentence, float]) -> Iterator
             section if sentence.number else sections.get(corpus.find_neighbour_id(section.item.dense, is_next=False))
         )
         before = previous.sentences[sentence.number - 1] if previous and previous.sentences else None
-        signals = {"meaning": cosine, "words": match_words(sentence.terms | section.heading_terms)}
+        signals = {"meaning": cosine, "words": words[sentence]}
         signals["meaning of its section"] = best_cosines[section]
         signals["words of its section"] = section_words[section]
         signals["meaning before it"] = cosines.get(before, cosine) if before else cosine
         signals["words of its lead-in"] = match_words(before.terms) if before and is_lead_in(before) else 0
+        signals["phrases"] = math.fsum(shares.get(term, 0) for pair in phrases & sentence.phrases for term in pair) / 2
+        signals["heading"] = len(section.last_heading_terms & shares.keys()) / max(len(section.last_heading_terms), 1)
+        signals["own words"] = match_words(sentence.terms)
+        signals["row"] = bool(find_row(sentence))
+        signals["code"] = not sentence.is_prose and not signals["row"]
+        signals["near copy"] = section in near_copies
         signals["question"] = sentence.is_question
         signals["length"] = measure_length(sentence)
         signals["bias"] = 1

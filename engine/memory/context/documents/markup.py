@@ -20,6 +20,10 @@ _MARKUP = re.compile(
     re.VERBOSE,
 )
 _INDENTED_CODE = re.compile(r"(?:(?: {4}|\t)(?! *(?:[-*+]|\d+[.)])\s)[^\n]*(?:\n+|\Z))+")
+_CODE_OR_LINK = re.compile(
+    r"```(?s:.*?)```|`[^`\n]*`|(?<![\w\]])!?\[(?P<label>(?:[^\[\]\n]|\[[^\[\]\n]{0,100}\]){0,300})\]"
+    r"\((?:[^()\n]|\([^()\n]{0,100}\)){1,2000}\)"
+)
 _HEADING_ID = re.compile(r" ?\{ ?#[\w.-]{1,200} ?\}")
 
 
@@ -58,3 +62,10 @@ def show_heading(heading: str) -> str:
     for start, end in reversed(find_markup(heading)):
         heading = heading[:start] + heading[end:]
     return _HEADING_ID.sub("", heading)
+
+
+def remove_link_targets(text: str) -> str:
+    """Return a text with only the words of its links."""
+    if "](" not in text:
+        return text
+    return _CODE_OR_LINK.sub(lambda match: match[0] if match["label"] is None else match["label"], text)

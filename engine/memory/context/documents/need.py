@@ -4,6 +4,7 @@ The request alone is compared with the sections: together with its conversation,
 """
 
 import math
+from collections.abc import Mapping
 from typing import NamedTuple
 
 import numpy as np
@@ -14,11 +15,16 @@ from engine.database.projections.texts.word_query import WordQuery
 from engine.database.read.read_view import ReadView
 from engine.database.search.query_vectors import QueryVectors
 from engine.database.search.signals import Vector
-from engine.database.search.weights import DOCUMENT_NEED_WEIGHTS, SELECTION_WEIGHTS
+from engine.database.search.weights import DOCUMENT_NEED_WEIGHTS, SELECTION_WEIGHTS, WORD_NEED_WEIGHTS
 from engine.memory.context.documents.turns import Turns
+from engine.memory.context.documents.word_need import (
+    NEAREST_SECTIONS,
+    can_tell_by_words,
+    match_any_section,
+    read_word_signals,
+)
 from engine.runtime.refusals import unwrap
 
-_NEAREST_SECTIONS = 10
 _CHANCE_WORDS = 0.3
 """The share of a request's words that some section has by chance. Less is no sign against it: the request may be in
 other words, or in another language."""
@@ -28,15 +34,16 @@ close further than was measured."""
 
 
 class DocumentNeed(NamedTuple):
-    """The signals of `DOCUMENT_NEED_WEIGHTS`, and the sections that come nearest to the request."""
+    """The signals of `DOCUMENT_NEED_WEIGHTS`, those of `WORD_NEED_WEIGHTS`, and the sections that come nearest to the
+    request. The first are empty if no section has a vector, and the second if all have."""
 
     signals: dict[str, float]
+    word_signals: dict[str, float]
     nearest: Numbers
 
     @property
     def is_likely(self) -> bool:
-        log_odds = sum(DOCUMENT_NEED_WEIGHTS[name] * value for name, value in self.signals.items())
-        return log_odds >= SELECTION_WEIGHTS["documents"]
+        return _is_likely(self.signals, DOCUMENT_NEED_WEIGHTS) or _is_likely(self.word_signals, WORD_NEED_WEIGHTS)
 
     @property
     def continuity(self) -> float:
@@ -48,12 +55,46 @@ class DocumentNeed(NamedTuple):
         return signals["meaning of the turns"] + signals["words of their sections"] - signals["meaning"]
 
 
+def _is_likely(signals: Mapping[str, float], weights: Mapping[str, float]) -> bool:
+    log_odds = sum(weights[name] * value for name, value in signals.items())
+    return bool(signals) and log_odds >= SELECTION_WEIGHTS["documents"]
+
+
 def measure_need(
     view: ReadView, query_vectors: QueryVectors, text: str, sections: Mask, turns: Turns
 ) -> DocumentNeed | None:
-    """Compare a prepared text with the mask `sections`. Return None without vectors, since words alone can't tell."""
+    """Compare a prepared text with the mask `sections`. Return None if vectors are missing and words can't tell."""
+    words = view.word_query(text)
+    by_words, _ = words.search(mask=sections, limit=NEAREST_SECTIONS)
+
+    need = _measure_meaning(view, query_vectors, text, words, by_words, sections, turns)
+    if need and not _lacks_vectors(view, query_vectors, by_words):
+        return need
+    if not can_tell_by_words(text, int(np.count_nonzero(sections))):
+        return None
+
+    word_signals = read_word_signals(view, text, words, by_words, sections, turns)
+    return need._replace(word_signals=word_signals) if need else DocumentNeed({}, word_signals, by_words)
+
+
+def _lacks_vectors(view: ReadView, query_vectors: QueryVectors, by_words: Numbers) -> bool:
+    """Return whether vectors are still to come, or most of the best matches have none."""
+    has_vector = view.stores.vectors.unit_vectors(query_vectors.model, query_vectors.width, by_words).any(axis=1)
+    return bool(query_vectors.missing_count or 2 * has_vector.sum() < len(by_words))
+
+
+def _measure_meaning(
+    view: ReadView,
+    query_vectors: QueryVectors,
+    text: str,
+    words: WordQuery,
+    by_words: Numbers,
+    sections: Mask,
+    turns: Turns,
+) -> DocumentNeed | None:
+    """Return the need by the sections that have vectors; None if none has, or if the request has none."""
     vector = query_vectors.vector_of(text) if query_vectors.can_read(text) else None
-    if vector is None or query_vectors.missing_count:
+    if vector is None:
         return None
 
     vector = vector / np.linalg.norm(vector)
@@ -61,8 +102,6 @@ def measure_need(
     if not len(by_meaning):
         return None
 
-    words = view.word_query(text)
-    by_words, _ = words.search(mask=sections, limit=_NEAREST_SECTIONS)
     nearest = np.union1d(by_meaning, by_words)
     best_words = float((words.find_words(nearest) @ _list_shares(words)).max())
 
@@ -72,7 +111,7 @@ def measure_need(
         "meaning": float(cosines.max()),
         "words": max(best_words - _CHANCE_WORDS, 0),
         "length": math.log1p(term_count),
-        "few sections": max(math.log(_USUAL_SECTIONS / len(view.scope.list_versions(sections))), 0),
+        "few sections": max(math.log(_USUAL_SECTIONS / np.count_nonzero(sections)), 0),
     }
     if turns.vector is not None:
         discussed, _ = _find_nearest(view, query_vectors, turns.vector, sections)
@@ -80,8 +119,8 @@ def measure_need(
         signals["after turns"] = 1.0
         signals["short, after turns"] = 1 / math.sqrt(1 + term_count)
         signals["meaning of the turns"] = similarity.item()
-        signals["words of their sections"] = float(words.find_words(discussed).any(axis=0) @ _list_shares(words))
-    return DocumentNeed(signals, nearest)
+        signals["words of their sections"] = match_any_section(words, discussed)
+    return DocumentNeed(signals, {}, nearest)
 
 
 def _find_nearest(
@@ -90,7 +129,7 @@ def _find_nearest(
     """Return the nearest sections, and their cosines on the scale of the reference model."""
     vectors = view.stores.vectors
     rows = view.scope.rows
-    hits = vectors.search(query_vectors.model, vector, mask=sections, limit=_NEAREST_SECTIONS, within=rows)
+    hits = vectors.search(query_vectors.model, vector, mask=sections, limit=NEAREST_SECTIONS, within=rows)
     dense_ids, cosines = unwrap(hits)
     return dense_ids, query_vectors.calibration.convert_matches(cosines)
 

@@ -121,6 +121,6 @@ def _list_parts(scores: Mapping[Sentence, float], budget: int) -> Iterator[_Part
         sentences = [part.sentences[0] for part in parts]
         odds = sum(math.exp(part.priority) * len(part.sentences[0].text) for part in parts)
         length = sum(len(sentence.text) for sentence in sentences)
-        room = sum(measure_size(sentence.text) for sentence in sentences) / budget
+        room = sum(measure_size(sentence.visible_text) for sentence in sentences) / budget
         bonus = SELECTION_WEIGHTS["whole section"] - SELECTION_WEIGHTS["room of a section"] * room
         yield _Part(math.log(odds / length) + bonus, sentences)

@@ -13,6 +13,7 @@ from engine.model.state import ItemState
 _MIN_COPY_CHARACTERS = 20
 """A shorter section, such as "Yes, you can.", may answer another question in each document."""
 _MIN_REPEATED_CHARACTERS = 40
+_MIN_NEAR_COPY_TERMS, _NEAR_COPY_SHARE = 6, 0.7
 _MAX_HEADING_CHARACTERS, _MIN_WRAPPED_LINE, _MAX_WRAPS = 80, 50, 3
 _LEAD_IN_ENDS = (":", "?", "...", "…", "：", "？", "؟")
 _LINK_LINE = re.compile(r"[-*+\d.)\s]*(?:!?\[[^\]\n]*\](?:\([^)\n]*\)|\[[^\]\n]*\])[\s,|·]*)+|\[[^\]\n]+\]: \S+")
@@ -39,6 +40,27 @@ def remove_copies(corpus: Corpus, sections: Sequence[ItemState]) -> list[ItemSta
     return kept
 
 
+def find_near_copies(sections: Sequence[Message], terms: Set[str]) -> set[Message]:
+    """Return those of the sections, given the best first, of which another document has a better version, as a manual
+    has for each model of a product. One that has more of the request's `terms`, such as that model's name, is none."""
+    copies = set()
+    for number, section in enumerate(sections):
+        if len(section.terms) < _MIN_NEAR_COPY_TERMS:
+            continue
+
+        matched = (section.terms | section.heading_terms) & terms
+        for better in sections[:number]:
+            is_alike = len(section.terms & better.terms) >= _NEAR_COPY_SHARE * len(section.terms | better.terms)
+            if is_alike and _is_sibling(section.item, better.item) and matched <= better.terms | better.heading_terms:
+                copies.add(section)
+    return copies
+
+
+def _is_sibling(one: ItemState, other: ItemState) -> bool:
+    """Return whether two sections are in different documents of the same owner and domain."""
+    return one.stream != other.stream and (one.owner, one.domain) == (other.owner, other.domain)
+
+
 def repeats_other_document(corpus: Corpus, sentence: Sentence, shown: Collection[Sentence], terms: Set[str]) -> bool:
     """Return whether another document, such as a near-copy, has said a sentence already, and the answer that it leads
     to. That doesn't count if only this one's headings have one of the request's `terms`, such as a product's name."""
@@ -48,8 +70,7 @@ def repeats_other_document(corpus: Corpus, sentence: Sentence, shown: Collection
     said = {
         each.lower
         for each in shown
-        if (other := each.message).is_section and other.item.stream != item.stream
-        if (other.item.owner, other.item.domain) == (item.owner, item.domain)
+        if (other := each.message).is_section and _is_sibling(item, other.item)
         if (section.heading_terms & terms) - other.heading_terms <= other.terms
     }
     unit = [sentence, *find_answer_start(corpus, sentence)] if sentence.lower in said else []

@@ -15,6 +15,7 @@ from engine.database.search.weights import SPREAD_WEIGHTS
 from engine.memory.context.candidates import Candidate
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.documents.sentences import select_content
+from engine.memory.context.documents.tables import ends_row
 from engine.memory.context.messages import Message, Sentence
 from engine.model.documents import read_headings, read_metadata
 
@@ -27,6 +28,8 @@ _NEAR, _FAR, _BACK = 150, 700, 300
 """Characters after which a share has fallen by the factor e."""
 _HEADING_CHARACTERS = 300
 """A new heading parts two sentences as much as this text would."""
+_ROW_CHARACTERS = 300
+"""Likewise for the end of a row of a table: the next row is about something else."""
 _MIN_SHARE = 0.000_03
 
 
@@ -48,7 +51,7 @@ def read_spread_signals(corpus: Corpus, candidates: Sequence[Candidate]) -> Iter
     sentences = [sentence for section in sections for sentence in select_content(section)]
     own = [shares.get(sentence, 0) for sentence in sentences]
     lengths = [len(sentence.text) for sentence in sentences]
-    gaps = [_measure_gap(corpus, first.message, second.message) for first, second in pairwise(sentences)]
+    gaps = [_measure_gap(corpus, first, second) for first, second in pairwise(sentences)]
 
     near = _accumulate(own, lengths, gaps, _NEAR)
     far = _accumulate(own, lengths, gaps, _FAR)
@@ -93,10 +96,12 @@ def _read_on(corpus: Corpus, section: Message, characters: int, *, is_next: bool
         characters -= max(len(section.text), _MIN_SECTION_CHARACTERS)
 
 
-def _measure_gap(corpus: Corpus, first: Message, second: Message) -> float:
-    """Return the distance from a sentence of one section to the next sentence, in characters."""
+def _measure_gap(corpus: Corpus, sentence: Sentence, following: Sentence) -> float:
+    """Return the distance from a sentence to the next one, in characters."""
+    first = sentence.message
+    second = following.message
     if first is second:
-        return 0
+        return _ROW_CHARACTERS if ends_row(sentence) else 0
     if corpus.find_neighbour_id(second.item.dense, is_next=False) != first.item.dense:
         return math.inf
     has_same_headings = read_headings(read_metadata(first.item)) == read_headings(read_metadata(second.item))

@@ -66,6 +66,7 @@ class ScoreSignal(Enum):
     VECTOR = member("vector", "Semantic search: the cosine similarity of the embeddings.")
     VECTOR_CONTEXT = member("vector_context", "The same, averaged with the items before and after it in its stream.")
     STREAM = member("stream", "The best match of words in the same stream.")
+    SECTION = member("section", "In a context, the share of the words in a whole section and in its folders' names.")
     GRAPH = member("graph", "Closeness in the graph to the items of `near`.")
     HOP = member("hop", "The probability that the hit answers what a better one leaves open; see `Explanation.way`.")
     ORIGIN = member("origin", "For a section of a document, the probability that a second hop begins at it.")
