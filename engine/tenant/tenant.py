@@ -32,7 +32,7 @@ from engine.database.projections.columns.shape_file import ShapeFile
 from engine.database.projections.columns.statistics import StatisticsCollector
 from engine.database.projections.columns.visibility import Scope
 from engine.database.projections.contract import Projection, StoreDamagedError
-from engine.database.projections.graph.demand import is_mostly_plain
+from engine.database.projections.graph.demand import is_written_on_demand
 from engine.database.projections.stores import STORES, Stores
 from engine.database.projections.texts.property_text import PropertyTextIndex
 from engine.database.projections.worker import ProjectionWorker
@@ -54,6 +54,7 @@ from engine.database.write.decide.decision import Decision
 from engine.database.write.erasure.plan import ErasurePlan, HomeErasure
 from engine.database.write.erasure.planner import plan_erasure, plan_with_consequences
 from engine.database.write.erasure.stored_items import StoredItems
+from engine.database.write.prepared_decision import PreparedDecision
 from engine.environment import Environment
 from engine.memory.context.messages import label_sentences
 from engine.memory.lifecycle.batch import WORKER
@@ -169,6 +170,7 @@ class Tenant:
             self, consolidate=environment.consolidate, readers=environment.attachment_readers
         )
         self.mention_worker = self._lifecycle.mentions
+        self.deferred_sections = self._lifecycle.deferred
         self.fact_worker, self._usage = self._lifecycle.facts, self._lifecycle.usage
         self.readiness = Readiness(
             journal, self.columns, self.grants, self._workers, self._lifecycle.consolidation, self.clock, self.limits,
@@ -423,6 +425,22 @@ class Tenant:
         except JOURNAL_READ_ERRORS as error:
             return [self._report_damage(error)] * len(commands)
 
+    def prepare(self, request: CommandRequest) -> tuple[CommandRequest, PreparedDecision | None]:
+        """Decide the command of a document while others write. Return the arguments for `write_prepared`."""
+        current_turn().give_way()
+        request = replace(request, command=self._mask(request.command))
+        return request, self.committer.prepare(request)
+
+    def write_prepared(
+        self, requests: Sequence[tuple[CommandRequest, PreparedDecision | None]]
+    ) -> list[Receipt | Refusal]:
+        """Commit commands together, each as a record of its own. Blocks the calling thread."""
+        try:
+            with _trace_commit(requests[0][0].command):
+                return self.committer.write_prepared(requests)
+        except JOURNAL_READ_ERRORS as error:
+            return [self._report_damage(error)] * len(requests)
+
     async def write(
         self, command: Command, principal: Principal, key: str | None = None, budget: WriteBudget | None = None
     ) -> Receipt | Refusal:
@@ -563,6 +581,7 @@ class Tenant:
             self.position_at, scope.position, self.item_cache, self.relation_cache, self._screening_cache,
             self._node_names, self.analysis_file, label_sentences, self.embedder, self.reader,
             self._lifecycle.missing_vector_count, self.clock.now(), self._read_prompt_rules(catalog.typedefs),
+            self.deferred_sections.count_unembedded,
         )  # fmt: skip
 
     async def read(
@@ -607,7 +626,7 @@ class Tenant:
         return ProjectionWorker(store, self.journal, self._record_source, self.clock, self.limits, is_dispensable)
 
     def _is_graph_dispensable(self) -> bool:
-        return self._is_small() or (self.limits.pattern_store != "graph" and is_mostly_plain(self.columns))
+        return self._is_small() or (self.limits.pattern_store != "graph" and is_written_on_demand(self.columns))
 
     def _is_small(self) -> bool:
         return max(self.journal.position, self.columns.count) <= self.limits.small_tenant_items
