@@ -135,9 +135,8 @@ class SearchScorer:
             Signal("names", signal.weight * self._weights["names"], traits.name_counts),
         ]
         if self._background:
-            self._signals.append(
-                Signal("section", signal.weight * self._weights["whole section"], self._match_sections)
-            )
+            section_weight = signal.weight * self._weights["whole section"]
+            self._signals.append(Signal("section", section_weight, self._match_sections))
 
     def _match_sections(self, dense_ids: DenseIds) -> Scores:
         key = dense_ids.tobytes()

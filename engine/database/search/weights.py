@@ -11,10 +11,10 @@ doc2dial, XQuAD and the evaluation of chunking.
 
     ./run train hops LINKED:2 HANDBOOK SINGLE --write
 
-`SECTION_WEIGHTS`, `SPREAD_WEIGHTS`, `DOCUMENT_NEED_WEIGHTS` and `WORD_NEED_WEIGHTS` are written by the last one. SUPPORT
-has 300 questions about five knowledge bases, LINKED those 192, and SINGLE half of those 405. MANUALS has 73 about
-fourteen of Amazon's guides without vectors, of which 30 are model-labelled. The sets also have messages that need no
-document, mostly from strangers' chats. The second and the third table were fitted without MANUALS.
+`SECTION_WEIGHTS`, `SPREAD_WEIGHTS`, `DOCUMENT_NEED_WEIGHTS` and `WORD_NEED_WEIGHTS` are written by the last one.
+SUPPORT has 300 questions about five knowledge bases, LINKED those 192, and SINGLE half of those 405. MANUALS has 73
+about fourteen of Amazon's guides without vectors, of which 30 are model-labelled. The sets also have messages that need
+no document, mostly from strangers' chats. The second and the third table were fitted without MANUALS.
 
     ./run train documents SUPPORT LINKED SINGLE MANUALS --data DIRECTORY --write
 

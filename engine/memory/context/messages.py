@@ -18,7 +18,7 @@ from engine.database.projections.vectors.projection import SENTENCES
 from engine.database.read.edited_messages import rank_memories
 from engine.database.read.read_view import ReadView
 from engine.database.search.duplicates import read_events
-from engine.memory.context.documents.markup import find_markup, is_markdown, remove_link_targets, show_heading
+from engine.memory.context.documents.markup import find_markup, is_markdown, remove_link_targets
 from engine.memory.context.stored_analyses import StoredAnalyses
 from engine.model.documents import (
     format_header,
@@ -34,6 +34,7 @@ from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
 from engine.text.annotation import LIKELY, SURELY_MATERIAL, Attribution, read_annotation
 from engine.text.english.grammar import FIRST_PERSON
 from engine.text.event_attachments import DESCRIPTION, TRANSCRIPTION, UNREAD, read_reading_category
+from engine.text.headings import clean_heading
 from engine.text.labels.classifier import Vector, find_classifier
 from engine.text.labels.labels import LABELS, MIN_SMALL_TALK, Act, Ask, Label, Labels, Subject
 from engine.text.noise_filter import UNINFORMATIVE_WORDS, detect_noise
@@ -153,14 +154,14 @@ class Message(AnnotatedText):
         if not self.is_section:
             return frozenset()
         metadata = read_metadata(self.item)
-        return find_terms(f"{read_folder(metadata)} {show_heading(format_header(metadata))}")
+        return find_terms(f"{read_folder(metadata)} {clean_heading(format_header(metadata))}")
 
     @cached_property
     def last_heading_terms(self) -> frozenset[str]:
         """Those of the heading right above a section, or else of its title."""
         metadata = read_metadata(self.item)
         headings = [str(metadata.get("title") or ""), *read_headings(metadata)]
-        return find_terms(show_heading(headings[-1]))
+        return find_terms(clean_heading(headings[-1]))
 
     @cached_property
     def _clean(self) -> CleanText:
@@ -191,11 +192,15 @@ class Sentence(AnnotatedSentence):
 
     @cached_property
     def terms(self) -> frozenset[str]:
-        return find_terms(self.visible_text)
+        return frozenset(self._ordered_terms if self.message.is_section else _list_terms(self.text))
 
     @cached_property
     def phrases(self) -> frozenset[tuple[str, str]]:
-        return find_phrases(self.visible_text)
+        return frozenset(pairwise(self._ordered_terms))
+
+    @cached_property
+    def _ordered_terms(self) -> list[str]:
+        return _list_terms(self.visible_text)
 
     @cached_property
     def names(self) -> frozenset[str]:

@@ -20,7 +20,7 @@ from datetime import UTC, tzinfo
 from itertools import count, groupby
 from typing import NamedTuple
 
-from engine.memory.context.documents.markup import remove_link_targets, show_heading
+from engine.memory.context.documents.markup import remove_link_targets
 from engine.memory.context.messages import Message, Sentence
 from engine.memory.profiles.profile import Profile, ProfileLine, Quotation
 from engine.memory.profiles.sections import Section
@@ -33,6 +33,7 @@ from engine.text.annotation import Attribution
 from engine.text.control_characters import remove_control_characters
 from engine.text.english import cues
 from engine.text.event_attachments import read_attached_kinds
+from engine.text.headings import clean_heading
 from engine.text.speaker_labels import begins_with_label, label_speaker, quote_name
 from memql.catalog.access_rules import is_team_owner, to_team_name
 from memql.text.cleaning import clean_text
@@ -187,7 +188,7 @@ def _describe_owner(item: ItemState) -> str:
 
 
 def _name_document(item: ItemState, stream: str) -> str:
-    title = join_lines(show_heading(str(read_metadata(item).get("title") or "")))
+    title = join_lines(clean_heading(str(read_metadata(item).get("title") or "")))
     return quote_name(title or join_lines(stream))
 
 
@@ -195,7 +196,7 @@ def _describe_place(item: ItemState) -> str:
     """Return the headings and the page of a section."""
     metadata = read_metadata(item)
     page = join_lines(str(metadata.get("page") or ""))
-    headings = remove_link_targets(SEPARATOR.join(map(show_heading, read_headings(metadata))))
+    headings = remove_link_targets(SEPARATOR.join(map(clean_heading, read_headings(metadata))))
     place = ", ".join(filter(None, (headings, page and f"page {page}")))
     return place and f"§ {place}"
 
@@ -232,11 +233,11 @@ def format_entries(entries: Sequence[Entry], first_number: int) -> str:
     origin = ""
     for (heading, document, _), group in groupby(entries, key=lambda it: (it.heading, it.document, it.conversation)):
         members = list(group)
-        if origin and members[0].origin == origin:
-            heading = members[0].short_heading
+        shown_heading = members[0].short_heading if origin and members[0].origin == origin else heading
         origin = members[0].origin
 
-        rows.append(heading + NOT_THE_USERS * (document == first_document) + max(entry.weekday for entry in members))
+        warning = NOT_THE_USERS if document == first_document else ""
+        rows.append(shown_heading + warning + max(entry.weekday for entry in members))
         place = ""
         for entry in members:
             if entry.follows_gap:

@@ -278,6 +278,10 @@ class WordQuery:
         searched_count = self._filtered_count if is_restricted else self._searcher.num_docs
         # A little more than their share: repeating the search costs more than reading some documents in vain.
         fetch_limit = limit * searched_count * 5 // (4 * qualifying_count) + 16
+
+        # Beside a large handbook, scoring all of a user's messages costs less than fetching until there are enough.
+        if mask is not None and qualifying_count < fetch_limit and np.count_nonzero(mask) < fetch_limit:
+            return _select_best(self._search_versions(np.flatnonzero(mask)), None, limit)
         if is_restricted:
             return self._fetch_best(self._visible.match_any(self._clauses), searched_count, mask, limit, fetch_limit)
         return self._search_by_rare_words(mask, limit, fetch_limit)

@@ -60,8 +60,10 @@ def find_section_candidates(corpus: Corpus, request: Request, ranking: Ranking) 
         sentence: sum(SECTION_WEIGHTS[name] * value for name, value in own.items()) for sentence, own in signals.items()
     }
     rises = find_rises([*list_targets(corpus, ranking, signals)], scores)
-    known = dict(zip(sentences, np.where(has_vector, cosines, 0).tolist(), strict=True))
-    relevances = hits.read_relevances(rows, np.array([known[each] for each in signals]))
+
+    # An estimated cosine ranks a sentence, but makes none relevant.
+    measured = dict(zip(sentences, np.where(has_vector, cosines, 0).tolist(), strict=True))
+    relevances = hits.read_relevances(rows, np.array([measured[each] for each in signals]))
     has_match = bool(ranking.default_min_relevance < math.inf or cosines.max() >= MIN_BEST_RELEVANCE)
 
     candidates = []
@@ -101,7 +103,8 @@ def _match_words(corpus: Corpus, terms: frozenset[str]) -> float:
 def _read_signals(
     corpus: Corpus, cosines: Mapping[Sentence, float], words: Mapping[Sentence, float]
 ) -> Iterator[tuple[Sentence, dict[str, float]]]:
-    """Yield those of the sentences that can answer something, with their signals."""
+    """Yield those of the sentences that can answer something, with their signals. `words` has each one's share of the
+    request's words."""
     best_cosines: defaultdict[Message, float] = defaultdict(float)
     for sentence, cosine in cosines.items():
         best_cosines[sentence.message] = max(best_cosines[sentence.message], cosine)

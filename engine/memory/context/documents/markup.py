@@ -24,7 +24,6 @@ _CODE_OR_LINK = re.compile(
     r"```(?s:.*?)```|`[^`\n]*`|(?<![\w\]])!?\[(?P<label>(?:[^\[\]\n]|\[[^\[\]\n]{0,100}\]){0,300})\]"
     r"\((?:[^()\n]|\([^()\n]{0,100}\)){1,2000}\)"
 )
-_HEADING_ID = re.compile(r" ?\{ ?#[\w.-]{1,200} ?\}")
 
 
 def is_markdown(source: str) -> bool:
@@ -51,17 +50,6 @@ def find_markup(text: str) -> list[Span]:
     spans = [(match.start(), match.start() + 1) for match in escapes]
     spans += [match.span() for match in matches if match["hidden"]]
     return sorted(spans)
-
-
-def show_heading(heading: str) -> str:
-    r"""Return a title or a heading as it is shown.
-
-    >>> show_heading(r'Built\-in glazes<a name="glazes"></a>')
-    'Built-in glazes'
-    """
-    for start, end in reversed(find_markup(heading)):
-        heading = heading[:start] + heading[end:]
-    return _HEADING_ID.sub("", heading)
 
 
 def remove_link_targets(text: str) -> str:
