@@ -19,8 +19,10 @@ _MIN_COMPARED = 5
 def match_sections(view: ReadView, words: WordQuery, dense_ids: DenseIds) -> Scores:
     """Return the share of the words that each section has anywhere, or in the names of its folders. BM25 scores single
     passages, so a row of a table gets nothing there for its header, its headings or its product."""
-    shares = words.word_shares
-    has_word = words.find_words(dense_ids)
+    shares = words.all_shares
+    has_word = np.zeros((len(dense_ids), len(shares)), np.bool_)
+    has_word[:, : len(words.word_shares)] = words.find_words(dense_ids)
+
     folder_words: dict[str, list[bool]] = {}
     for row, item in enumerate(view.items(dense_ids.tolist())):
         if folder := read_folder(read_metadata(item)):
@@ -28,6 +30,7 @@ def match_sections(view: ReadView, words: WordQuery, dense_ids: DenseIds) -> Sco
                 terms = set(tokenize(folder))
                 folder_words[folder] = [term in terms for term in shares]
             has_word[row] |= np.array(folder_words[folder], np.bool_)
+
     matches: Scores = has_word @ np.array(list(shares.values()), np.float32)
     return matches
 

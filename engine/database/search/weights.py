@@ -139,7 +139,7 @@ SECTION_WEIGHTS = {
     "heading": 1.5,  # The share of its heading that the request has: a page on a special case has further words.
     "code": -2.5,
     "row": 0.5,
-    "near copy": -2.0,  # A better section of another document says almost the same.
+    "near copy": -4.0,  # A better section of another document says almost the same.
     "question": -2.0,
     "length": 0.4,
     "time": 1.2,

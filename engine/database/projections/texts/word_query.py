@@ -163,6 +163,13 @@ class WordQuery:
         total = max(self.full_score, sum(self._weights.values()))
         return {word: weight / total for word, weight in self._weights.items()}
 
+    @cached_property
+    def all_shares(self) -> dict[str, float]:
+        """Likewise, with the terms that no document has, since the name of a folder may. They share the rest evenly."""
+        missing = [word for frequency, word in self._words if not frequency]
+        rest = max(1 - math.fsum(self.word_shares.values()), 0)
+        return self.word_shares | {word: rest / len(missing) for word in missing}
+
     @property
     def familiarity(self) -> float:
         """How usual the words are in the caller's documents: 0 if none has any of them, and 1 if all have all."""

@@ -96,7 +96,7 @@ def _read_terms(sentence: Sentence) -> frozenset[str]:
 
 def _match_words(corpus: Corpus, terms: frozenset[str]) -> float:
     """Return the share of the request's words that are among these terms."""
-    shares = corpus.words.word_shares
+    shares = corpus.words.all_shares
     return math.fsum(shares[term] for term in terms.intersection(shares))
 
 
@@ -110,7 +110,7 @@ def _read_signals(
         best_cosines[sentence.message] = max(best_cosines[sentence.message], cosine)
     sections = {each.message.item.dense: each.message for each in cosines}
     corpus.load_neighbours(list(sections))
-    shares = corpus.words.word_shares
+    shares = corpus.words.all_shares
     match_words = partial(_match_words, corpus)
     phrases = find_phrases(corpus.query.words)
 
