@@ -126,26 +126,27 @@ SENTENCE_WEIGHTS = {
 
 SECTION_WEIGHTS = {
     "bias": -9.0,
-    "meaning": 3.7,  # The cosine of its passage with the request.
-    "words": 2.8,  # Its share of the request's words, with those of its headings.
-    "meaning of its section": 0.8,  # That of the best passage.
-    "words of its section": 1.5,
-    "meaning before it": 2.3,  # An answer follows what introduces its subject, also in the next section.
-    "words of its lead-in": 2.7,  # Of a question, a heading, or a line that ends in a colon.
-    "section": 0.6,  # The z-score of its section in the search.
+    "meaning": 3.1,  # The cosine of its passage with the request.
+    "words": 3.8,  # Its share of the request's words, with those of its headings.
+    "meaning of its section": 1.3,  # That of the best passage.
+    "words of its section": 2.0,
+    "meaning before it": 3.1,  # An answer follows what introduces its subject, also in the next section.
+    "words of its lead-in": 2.3,  # Of a question, a heading, or a line that ends in a colon.
+    "section": 0.7,  # The z-score of its section in the search.
     "second hop": 1.0,  # What it gains as the answer in a target; see `HOP_SENTENCE_WEIGHTS`.
-    "own words": 2.7,  # Without those of its headings.
-    "phrases": 0.7,  # The share of the request's words that it has in the same pairs.
-    "heading": 1.5,  # The share of its heading that the request has: a page on a special case has further words.
-    "code": -2.5,
-    "row": 0.5,
+    "own words": 1.4,  # Without those of its headings.
+    "phrases": 0.4,  # The share of the request's words that it has in the same pairs.
+    "heading": 0.8,  # The share of its heading that the request has: a page on a special case has further words.
+    "code": -1.2,
+    "row": 0.3,
     "near copy": -4.0,  # A better section of another document says almost the same.
-    "question": -2.0,
-    "length": 0.4,
+    "question": -1.7,
+    "length": 0.6,
     "time": 1.2,
     "caller's weights": 1.0,
 }
-"""The score of a sentence of a document, on the same scale."""
+"""The score of a sentence of a document, on the same scale. The weights are halfway between the fit and an earlier
+one, which lacked MANUALS and the signals from "own words" to "row": alone, the later lost answers in long prose."""
 
 SPREAD_WEIGHTS = {
     "bias": 0.02,
