@@ -5,6 +5,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
+from itertools import pairwise
 
 import numpy as np
 import orjson
@@ -17,19 +18,30 @@ from engine.database.projections.vectors.projection import SENTENCES
 from engine.database.read.edited_messages import rank_memories
 from engine.database.read.read_view import ReadView
 from engine.database.search.duplicates import read_events
+from engine.memory.context.documents.markup import find_markup, is_markdown, remove_link_targets
 from engine.memory.context.stored_analyses import StoredAnalyses
-from engine.model.documents import format_header, is_section, read_body, read_metadata, read_order
+from engine.model.documents import (
+    format_header,
+    is_section,
+    read_body,
+    read_folder,
+    read_headings,
+    read_metadata,
+    read_order,
+)
 from engine.model.state import ItemState
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
 from engine.text.annotation import LIKELY, SURELY_MATERIAL, Attribution, read_annotation
 from engine.text.english.grammar import FIRST_PERSON
 from engine.text.event_attachments import DESCRIPTION, TRANSCRIPTION, UNREAD, read_reading_category
+from engine.text.headings import clean_heading
 from engine.text.labels.classifier import Vector, find_classifier
 from engine.text.labels.labels import LABELS, MIN_SMALL_TALK, Act, Ask, Label, Labels, Subject
 from engine.text.noise_filter import UNINFORMATIVE_WORDS, detect_noise
 from engine.text.passages import Span
 from engine.text.roles import read_role
 from engine.text.speaker_labels import label_speaker
+from memql.text.cleaning import CleanText, clean_markup, clean_message
 
 SHORT_MESSAGE_CHARACTERS = 120
 """A message up to this length is one thought, and isn't cut."""
@@ -54,8 +66,17 @@ _READING_LABELS = {
 
 def find_terms(text: str) -> frozenset[str]:
     """Return the terms of the text index for those words of a text that say something."""
+    return frozenset(_list_terms(text))
+
+
+def find_phrases(text: str) -> frozenset[tuple[str, str]]:
+    """Return the pairs of those terms that follow each other."""
+    return frozenset(pairwise(_list_terms(text)))
+
+
+def _list_terms(text: str) -> list[str]:
     words = (word for word in normalize_words(text).split() if word not in UNINFORMATIVE_WORDS)
-    return frozenset(ANALYZER.analyze(" ".join(words)))
+    return ANALYZER.analyze(" ".join(words))
 
 
 NEGATIONS = find_terms("no not never")
@@ -129,7 +150,24 @@ class Message(AnnotatedText):
 
     @cached_property
     def heading_terms(self) -> frozenset[str]:
-        return find_terms(format_header(read_metadata(self.item))) if self.is_section else frozenset()
+        """Those of a section's title and headings, and of its folders, which may tell what product it is about."""
+        if not self.is_section:
+            return frozenset()
+        metadata = read_metadata(self.item)
+        return find_terms(f"{read_folder(metadata)} {clean_heading(format_header(metadata))}")
+
+    @cached_property
+    def last_heading_terms(self) -> frozenset[str]:
+        """Those of the heading right above a section, or else of its title."""
+        metadata = read_metadata(self.item)
+        headings = [str(metadata.get("title") or ""), *read_headings(metadata)]
+        return find_terms(clean_heading(headings[-1]))
+
+    @cached_property
+    def _clean(self) -> CleanText:
+        if self.is_section and is_markdown(str(read_metadata(self.item).get("source") or "")):
+            return clean_markup(self.text, find_markup)
+        return clean_message(self.text)
 
 
 @dataclass(eq=False)
@@ -148,8 +186,21 @@ class Sentence(AnnotatedSentence):
         return has_cue
 
     @cached_property
+    def visible_text(self) -> str:
+        """Its text; in a section, without the targets of links, whose words would match by chance."""
+        return remove_link_targets(self.text) if self.message.is_section else self.text
+
+    @cached_property
     def terms(self) -> frozenset[str]:
-        return find_terms(self.text)
+        return frozenset(self._ordered_terms if self.message.is_section else _list_terms(self.text))
+
+    @cached_property
+    def phrases(self) -> frozenset[tuple[str, str]]:
+        return frozenset(pairwise(self._ordered_terms))
+
+    @cached_property
+    def _ordered_terms(self) -> list[str]:
+        return _list_terms(self.visible_text)
 
     @cached_property
     def names(self) -> frozenset[str]:

@@ -157,11 +157,24 @@ class WordQuery:
             self._visibility_filter or Query.const_score_query(Query.all_query(), 0.0), self._filtered_count
         )
 
-    @property
+    @cached_property
     def word_shares(self) -> dict[str, float]:
         """The share of each term of the query in the weight of all that some document has."""
         total = max(self.full_score, sum(self._weights.values()))
         return {word: weight / total for word, weight in self._weights.items()}
+
+    @cached_property
+    def all_shares(self) -> dict[str, float]:
+        """Likewise, with the terms that no document has, since the name of a folder may. They share the rest evenly."""
+        missing = [word for frequency, word in self._words if not frequency]
+        rest = max(1 - math.fsum(self.word_shares.values()), 0)
+        return self.word_shares | {word: rest / len(missing) for word in missing}
+
+    @property
+    def familiarity(self) -> float:
+        """How usual the words are in the caller's documents: 0 if none has any of them, and 1 if all have all."""
+        logarithms = [math.log1p(frequency) for frequency, _ in self._words]
+        return math.fsum(logarithms) / (len(logarithms) * math.log1p(self._size.documents) or 1)
 
     def _look_up(self, word: str) -> list[tuple[str, int]]:
         """Return the terms that the index has for the occurrences of a word, each with its number of documents."""
@@ -272,6 +285,10 @@ class WordQuery:
         searched_count = self._filtered_count if is_restricted else self._searcher.num_docs
         # A little more than their share: repeating the search costs more than reading some documents in vain.
         fetch_limit = limit * searched_count * 5 // (4 * qualifying_count) + 16
+
+        # Beside a large handbook, scoring all of a user's messages costs less than fetching until there are enough.
+        if mask is not None and qualifying_count < fetch_limit and np.count_nonzero(mask) < fetch_limit:
+            return _select_best(self._search_versions(np.flatnonzero(mask)), None, limit)
         if is_restricted:
             return self._fetch_best(self._visible.match_any(self._clauses), searched_count, mask, limit, fetch_limit)
         return self._search_by_rare_words(mask, limit, fetch_limit)
