@@ -179,6 +179,14 @@ def test_what_people_have_corrected_or_forgotten_stays_so(world):
     assert author.texts() == ["Never oil it.", "Wax it."]
 
 
+def test_a_forgotten_section_stays_so_when_its_heading_loses_escapes(world):
+    author = Author(world)
+    author.put("Oil it.", SectionInput(text="Dry it.", headings=(r'Built\-in<a name="in"></a>',)))
+    world.write(RetireItem(id=author.sections()[1].id), author.principal)
+    author.put("Oil it.", SectionInput(text="Dry it.", headings=("Built-in",)))
+    assert author.texts() == ["Oil it."]
+
+
 def test_an_imported_note_is_adopted(world):
     author, paragraphs = Author(world), ["# Manual\n\n## Home\n\nI live in Oslo.", "    Dry the chain."]
     events = tuple(

@@ -36,6 +36,7 @@ from engine.model.item_names import NameQuery, digest_texts
 from engine.model.messages import inherit_metadata
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
+from engine.text.headings import clean_heading
 from engine.text.links import format_links
 from engine.text.speakers import THE_USER
 from memql.errors import conflict, not_found
@@ -236,14 +237,19 @@ def _match_sections(
     for section in stored:
         if section.memory or is_versioned(section.event):  # An erased memory has lost its key.
             described = section.current_memory or section.event
-            headings = tuple(read_headings(read_metadata(described))) if is_versioned(described) else None
+            headings = _read_clean_headings(read_metadata(described)) if is_versioned(described) else None
             text = section.event.properties["content"] if is_versioned(section.event) else read_body(section.event)
             by_content[headings, str(text).strip()].append(section)
     queues = (
-        by_content[tuple(read_headings(metadata)), text.strip()] or by_content[None, text.strip()]
+        by_content[_read_clean_headings(metadata), text.strip()] or by_content[None, text.strip()]
         for metadata, text in wanted
     )
     return [queue.popleft() if queue else None for queue in queues]
+
+
+def _read_clean_headings(metadata: Mapping[str, Value]) -> tuple[str, ...]:
+    """Earlier releases stored escapes and anchors in headings. A section that was forgotten then must still match."""
+    return tuple(map(clean_heading, read_headings(metadata)))
 
 
 def _choose_orders(old: Sequence[float | None]) -> list[float]:
