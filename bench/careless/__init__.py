@@ -1,0 +1,1 @@
+"""Careless chats with the records that they should fill."""
