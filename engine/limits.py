@@ -137,8 +137,8 @@ class Limits(BaseModel):
     """Time after a language model has begun to read a conversation in which its next messages are collected, to be read
     in one call. More saves calls, each of which repeats the instructions, and delays facts."""
     model_concurrency: int = Field(4, ge=1, le=16)
-    """Owners of a tenant whose messages a language model reads at once; `memql consolidate` reads as many again. Raise
-    it if messages wait, and lower it if the provider limits the rate of calls."""
+    """Calls that a language model gets at once for a tenant's texts; `memql consolidate` makes as many again. Raise
+    it if texts wait, and lower it if the provider limits the rate of calls."""
     similar_relations: int = Field(8, ge=0)
     """SIMILAR_TO relations from a new memory to the most similar earlier ones. More would add little information."""
     mentions_per_memory: int = Field(16, ge=0)

@@ -1,27 +1,34 @@
 """Claims: what a language model has read in one sentence about a typed node, and the values that follow from them.
 
-A claim is an item that is derived from its sentence, and never changes. Its relation SUBJECT leads to the node that it
+A claim is an item that is derived from its sentence. Its relation SUBJECT leads to the node that it
 is about. The weight of that relation is 1 if the claim takes part in deciding the value, and 0 if people have decided
 it. Both change in one record, so a node always has the values that its links of weight 1 give, unless a person has
 changed one since.
+
+A claim with a doubt has `pending_key` in place of `subject_key`, so that no release finds it for a node. It gets that
+key when a person confirms it, which is the only way in which a claim changes.
 """
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
+from datetime import datetime
 from typing import Literal, NamedTuple, TypeAlias, cast
 
 import orjson
 
 from engine.model.state import ItemState
 from memql.catalog.catalog import CLAIM_KIND, is_lookalike
-from memql.types.values import Value
+from memql.types.values import Value, micros
 
 SUBJECT, OBJECT = "SUBJECT", "OBJECT"
 APPLIED, OVERRULED = 1.0, 0.0
+_NAME_KEY_PARTS = 3
 
 Category: TypeAlias = Literal["name", "alias", "value", "member", "relation", "end"]
 """A sentence names a thing, gives it another name too, tells a value, a member of a list or a relation, or says that
 the thing is gone. A new name in place of the old one is a value."""
+Doubt: TypeAlias = Literal["value", "name", "ambiguous", "taken"]
+"""Its sentence doesn't confirm the value or the name; the name may mean other nodes; or only one node may have it."""
 
 
 class Thing(NamedTuple):
@@ -32,6 +39,11 @@ class Thing(NamedTuple):
     name: str
     key: str
     node: str = ""
+
+    @property
+    def is_namesake(self) -> bool:
+        """Whether a text has kept it apart from another thing with its name. Its key then says which text."""
+        return bool(self.name) and len(orjson.loads(self.key)) > _NAME_KEY_PARTS
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,9 +91,29 @@ class Claim:
     statement: Statement
 
     @property
-    def order(self) -> tuple[int, int]:
-        """Later texts win, whenever they were read. The claims of one text are recorded in its order."""
-        return self.item.valid_from, self.item.root
+    def order(self) -> tuple[int, int, int, int]:
+        """Later texts win, whenever they were read, and the date of a document comes before the time of its put. The
+        claims of one put are recorded in its order."""
+        return (
+            self._read_time("dated", self.item.valid_from),
+            self.item.valid_from,
+            self.first_recorded_at,
+            self.item.root,
+        )
+
+    @property
+    def first_recorded_at(self) -> int:
+        """When the statement was recorded, also for an earlier version of its section."""
+        return self._read_time("first_recorded_at", self.item.recorded_at)
+
+    @property
+    def is_pending(self) -> bool:
+        """Whether it waits for a person to confirm it."""
+        return "subject_key" not in self.item.properties
+
+    def _read_time(self, name: str, default: int) -> int:
+        time = self.item.properties.get(name)
+        return micros(time) if isinstance(time, datetime) else default
 
 
 def is_claim(item: ItemState) -> bool:
@@ -97,7 +129,7 @@ def read_claim(item: ItemState) -> Claim:
     other = Thing(read("object_label"), read("value"), read("object_key"), read("object_node"))
     statement = Statement(
         category=cast(Category, read("category")),
-        subject=Thing(read("label"), read("subject"), read("subject_key"), read("subject_node")),
+        subject=Thing(read("label"), read("subject"), read("subject_key") or read("pending_key"), read("subject_node")),
         property=read("property"),
         value=item.properties.get("value"),
         other=other if other.label else None,

@@ -5,9 +5,10 @@ from typing import Any
 
 import typer
 
+from engine.memory.lifecycle.claims.conflicts import DOUBTS
 from engine.memory.llm.claims.extractor import ClaimExtractor
 from engine.memory.llm.claims.passages import Text
-from engine.memory.llm.claims.reply_reader import FoundClaim
+from engine.memory.llm.claims.reply_reader import FoundClaim, Rejection
 from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
@@ -23,7 +24,7 @@ from server.cli.typedefs import exit_with_places
 from server.typedefs.extraction import build_extraction_rules
 from server.typedefs.parser import parse_typedefs
 
-_COLUMNS = ("type", "name", "field", "value", "ends", "sentence")
+_COLUMNS = ("type", "name", "field", "value", "ends", "sentence", "problem")
 
 
 def print_claims(extractor: ModelFactExtractor, file: str, event: ItemState, output_format: FormatOption) -> None:
@@ -40,7 +41,7 @@ def print_claims(extractor: ModelFactExtractor, file: str, event: ItemState, out
         exit_with_problems([f"no text fills a type of {file}: add `@extract` to one"])
 
     claims: list[FoundClaim] = []
-    rejections = Counter[str]()
+    rejections: list[Rejection] = []
     usage = ModelUsage()
     for audience in audiences:
         reader = ClaimExtractor(extractor, select_types(rules, audience), audience, [Text(event, is_read=True)])
@@ -49,14 +50,28 @@ def print_claims(extractor: ModelFactExtractor, file: str, event: ItemState, out
         except RefusedError as error:
             exit_with_problems(error.refusal.problems)
         claims += (claim for reading in readings for claim in reading.claims)
-        rejections.update(rejection.message for reading in readings for rejection in reading.rejections)
+        rejections += (rejection for reading in readings for rejection in reading.rejections)
         usage = sum((reading.usage for reading in readings), usage)
 
-    print_rows([_describe(rules, claim) for claim in claims], output_format, _COLUMNS)
+    rows = [_describe(rules, claim) for claim in claims]
+    rows += (_describe_rejection(rejection) for rejection in rejections if rejection.value or rejection.sentence)
+    print_rows(rows, output_format, _COLUMNS)
     tokens = f"input tokens: {usage.input_tokens:,}, output tokens: {usage.output_tokens:,}"
     typer.echo(f"{extractor.model.name}. Claims: {len(claims)}, calls: {usage.calls}, {tokens}", err=True)
-    if rejections:
-        exit_with_problems([line if count == 1 else f"{line}, {count} times" for line, count in rejections.items()])
+
+    problems = Counter(rejection.message for rejection in rejections)
+    problems.update(_describe_doubt(claim.doubt) for claim in claims if claim.doubt)
+    if problems:
+        exit_with_problems([line if count == 1 else f"{line}, {count} times" for line, count in problems.items()])
+
+
+def _describe_doubt(doubt: str) -> str:
+    return f"it would wait in Review: {DOUBTS[doubt]}"
+
+
+def _describe_rejection(rejection: Rejection) -> dict[str, Any]:
+    details = {"value": rejection.value, "sentence": rejection.sentence, "problem": rejection.message}
+    return dict.fromkeys(_COLUMNS) | details
 
 
 def _describe(rules: ExtractionRules, claim: FoundClaim) -> dict[str, Any]:
@@ -77,4 +92,5 @@ def _describe(rules: ExtractionRules, claim: FoundClaim) -> dict[str, Any]:
         "value": f"{value} {statement.details}" if statement.details else value,
         "ends": statement.negated or statement.category == "end",
         "sentence": claim.sentence.text,
+        "problem": claim.doubt and _describe_doubt(claim.doubt),
     }

@@ -52,6 +52,7 @@ from server.graphql.execution.documents import resolve_document_id
 from server.graphql.journal_calls.answers import find_outdated_here
 from server.graphql.journal_calls.calls import list_relation_names_here
 from server.graphql.journal_calls.change_cursors import find_end, find_split
+from server.graphql.journal_calls.extraction_cost import estimate_claims_here
 from server.graphql.merging.dispatch import prepare_dispatch
 from server.graphql.merging.home_checks import check_statement_here, check_undo_here, list_undone_here
 from server.graphql.merging.merges import count_events
@@ -143,6 +144,7 @@ class Endpoint(GraphQL[Context, None]):
             "find_split": find_split,
             "find_outdated": find_outdated_here,
             "count_events": count_events,
+            "estimate_claims": estimate_claims_here,
             "write_proposed": partial(write_proposed, tenants.copier),
         }
 

@@ -63,6 +63,10 @@ class NameTable:
         self._origins: list[_Origin] = []
         self._distinct_origins: dict[_Origin, _Origin] = {}
         self._last_by_root: dict[int, int] = {}
+        self._by_word: dict[str, dict[tuple[str, str], list[int]]] = {}
+        """For each label that was asked for, the numbers of its names by their audience and each of their words."""
+        self._indexed_counts: dict[str, int] = {}
+        self._word_lock = threading.Lock()
 
     def add(self, item: ItemState, *, is_restored: bool) -> None:
         """Add a version. `is_restored`: it follows a deletion of its node."""
@@ -98,6 +102,19 @@ class NameTable:
             for text in value if isinstance(value, list) else (value,):
                 if isinstance(text, str) and len(text) <= MAX_NAME_CHARACTERS:
                     yield NodeName(text, source, audience, isinstance(value, list))
+
+    def find_by_word(self, label: str, audience: str, key: str) -> Sequence[int]:
+        """Return the numbers of the names that have a word with a key anywhere, such as a surname. Only the types that
+        texts fill need this, so their names are indexed at the first call."""
+        with self._word_lock:
+            postings = self._by_word.setdefault(label, {})
+            count = len(self._origins)
+            for number in range(self._indexed_counts.get(label, 0), count):
+                if (name := self.read(number)).source.label == label:
+                    for own_key in {word.key for word in Name(name.text).words}:
+                        postings.setdefault((name.audience, own_key), []).append(number)
+            self._indexed_counts[label] = count
+            return postings.get((audience, key), [])[:]
 
     def read(self, number: int) -> NodeName:
         return NodeName(self._texts[number], *self._origins[number])

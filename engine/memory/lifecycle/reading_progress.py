@@ -57,6 +57,15 @@ def split_segments(columns: Columns, events: Iterable[int]) -> list[list[int]]:
     return sorted(list(segment) for _, segment in groupby(sorted(events, key=owners.item), key=streams.item))
 
 
+def group_documents(columns: Columns, segments: Sequence[list[int]]) -> list[list[list[int]]]:
+    """Divide the segments of one owner into those that are read together: documents in a row, or else a single one."""
+    groups: list[list[list[int]]] = []
+    for are_sections, own in groupby(segments, lambda each: bool(columns.are_put_sections(np.array(each)).all())):
+        members = list(own)
+        groups += [members] if are_sections else [[segment] for segment in members]
+    return groups
+
+
 def find_lock_keys(columns: Columns, items: Iterable[int]) -> Set[Hashable]:
     """Return the keys of `model_locks` for reading these events or streams: their owners, and the organization for
     those in its domain. Two owners who named the same new entity of the organization at once would each create it."""

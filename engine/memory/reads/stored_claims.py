@@ -76,6 +76,8 @@ class StoredClaims:
     def counts(self, claim: Claim) -> bool:
         """Return whether a claim is current. The name in an edited section counts until its new words are read: most
         edits keep the thing, whose node would otherwise return with another ID."""
+        if claim.is_pending:
+            return False
         if not claim.item.retired:
             return True
         if not self._has_model or claim.statement.category != "name" or not self.find_nodes([claim]):

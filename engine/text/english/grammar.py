@@ -32,7 +32,26 @@ NEXT_OBJECT = compile_lazily(r" and (?:an?|another) (?!bit\b|little\b|lot\b|few\
 PLURAL_ROLES = {
     "kids": "kid", "children": "child", "twins": "twin", "puppies": "puppy", "babies": "baby", "parents": "parent",
 }  # fmt: skip
-FACTORS = {"k": 10**3, "thousand": 10**3, "千": 10**3, "万": 10**4, "m": 10**6, "mio": 10**6, "million": 10**6}
+FACTORS = {
+    word: factor
+    for factor, words in (
+        (12, "dozen"),
+        (10**3, "k thousand grand tsd 千"),
+        (10**4, "万"),
+        (10**6, "m mn mil mio million millionen"),
+        (10**8, "亿"),
+        (10**9, "bn billion mrd milliarden"),
+        (10**12, "trillion"),
+    )
+    for word in words.split()
+}
+SMALL_UNITS = {"%": 100, "percent": 100, "cent": 100, "cm": 100, "g": 1_000, "gram": 1_000, "mm": 1_000, "ml": 1_000}
+"""How many of each make the usual unit."""
+AND_A_HALF = compile_lazily(r"(\d) and a half\b")
+HALF_OF = compile_lazily(r"\bhalf an? ")
+ONE_OF = compile_lazily(r"\ba(?= (?:dozen|grand)\b)")
+SPOKEN_ZERO = compile_lazily(r"\boh\b")
+REPEATED_DIGIT = compile_lazily(r"\bdouble (\d)")
 NUMERALS = {
     word: str(first + index * step)
     for first, step, words in (

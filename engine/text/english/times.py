@@ -29,6 +29,8 @@ DAY_OFFSETS = {"yesterday": -1, "today": 0, "tomorrow": 1, "day before yesterday
 
 # Phrases
 
+DAY_WORDS = (*WEEKDAYS, *MONTHS, *DAY_PARTS, "yesterday", "today", "tonight", "tomorrow", "now", "am", "pm", "week")
+"""A text with one of these, in any abbreviation, may name a day."""
 COUNTS = {
     "a": 1, "an": 1, "one": 1, "couple": 2, "two": 2, "three": 3, "few": 3, "four": 4, "several": 4, "five": 5,
     "six": 6, "seven": 7, "eight": 8, "nine": 9, "ten": 10, "eleven": 11, "twelve": 12, "fifteen": 15, "twenty": 20,

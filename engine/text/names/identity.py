@@ -14,11 +14,23 @@ def create_identity_key(name: str) -> str:
     >>> create_identity_key("The Café-Nord Ltd.") == create_identity_key("cafe nord ltd")
     True
     """
-    parsed = Name(name)
-    words = [word.folded for word in parsed.words[int(parsed.has_article) :]]
-
     # "A 1.12" is not "A 11.2".
-    return "".join(f" {word}" if word[0].isdigit() else word for word in words).strip()
+    return "".join(f" {word}" if word[0].isdigit() else word for word in list_name_words(name)).strip()
+
+
+def list_name_words(name: str) -> list[str]:
+    """Return the folded words of a name, without its article."""
+    parsed = Name(name)
+    return [word.folded for word in parsed.words[int(parsed.has_article) :]]
+
+
+def is_part_of_name(part: str, name: str) -> bool:
+    """Return whether a name has all words of another, and more.
+
+    >>> is_part_of_name("okafor", "Sam Okafor"), is_part_of_name("Sam Okafor", "sam okafor")
+    (True, False)
+    """
+    return set(list_name_words(part)) < set(list_name_words(name))
 
 
 def has_name(text: str, name: str) -> bool:

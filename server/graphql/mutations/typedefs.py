@@ -7,10 +7,8 @@ from functools import partial
 import strawberry
 from graphql import DocumentNode
 
-from engine.database.read.read_options import ANY_TIME, ReadOptions
+from engine.database.read.read_options import ReadOptions
 from engine.database.write.decide.validation import MAX_PROBLEMS
-from engine.memory.lifecycle.batch import WORKER
-from engine.memory.lifecycle.claims.estimate import estimate_claims
 from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.model.catalog_commands import DeclareTypes
 from engine.runtime.refusals import RefusedError, unwrap
@@ -21,12 +19,13 @@ from server.graphql.app.access import TypeAccess, describe_access
 from server.graphql.app.administration import ApiChange, compare_typedefs
 from server.graphql.app.size import check_size
 from server.graphql.context import Context, ResolverInfo
+from server.graphql.journal_calls.extraction_cost import describe_extraction_cost
 from server.graphql.mutations.field import create_mutation
 from server.graphql.types.fields import field
 from server.graphql.types.scalars import Position
 from server.typedefs.checks import check_in_tenant, check_labels, read_typedefs
 from server.typedefs.definitions import TypeDefinitions
-from server.typedefs.extraction import build_extraction_rules, list_extraction_notices
+from server.typedefs.extraction import list_extraction_notices
 from server.typedefs.parser import parse_typedefs
 from server.typedefs.reviews import Review, review_change
 from server.typedefs.user_values import describe_user_values
@@ -82,6 +81,8 @@ async def _apply_typedefs(info: ResolverInfo, input_: ApplyTypedefsInput) -> App
     result = await context.run_on_tenant(partial(_apply, context, input_, documents), for_write=True)
     if not isinstance(result, Refusal):
         context.show_position(result.position)
+        if input_.text and "@extract" in input_.text:
+            result.notices += await describe_extraction_cost(context, tenant, input_.text)
     return result
 
 
@@ -139,18 +140,7 @@ def _describe_extraction(tenant: Tenant, types: TypeDefinitions) -> list[str]:
     if not any(node.extract for node in types.nodes.values()):
         return []
     notices = list(list_extraction_notices(types))
-    if not isinstance(tenant.extractor, ModelFactExtractor):
-        return [_MISSING_MODEL, *notices]
-
-    with tenant.read_view(WORKER, ANY_TIME) as view:
-        estimate = estimate_claims(view, build_extraction_rules(types), tenant.extractor)
-    if estimate.calls:
-        notices.append(estimate.describe())
-    if tenant.catalog.partitions:
-        notices.append(
-            "users' earlier texts are in partitions, and in no estimate: limit the cost by `--max-model-calls`"
-        )
-    return notices
+    return notices if isinstance(tenant.extractor, ModelFactExtractor) else [_MISSING_MODEL, *notices]
 
 
 def _locate_refusal(outcome: object, types: TypeDefinitions | None) -> None:

@@ -9,7 +9,7 @@ from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.read.node_names import NameTable
 from engine.memory.lifecycle.claims.named_nodes import NodeLookup
 from engine.memory.lifecycle.claims.node_relations import Side
-from engine.memory.llm.claims.reply_reader import create_name_key
+from engine.memory.llm.claims.things import create_name_key
 from engine.memory.reads.stored_claims import StoredClaims
 from engine.model.claims import OBJECT, SUBJECT
 from memql.catalog.catalog import CLAIM_KIND

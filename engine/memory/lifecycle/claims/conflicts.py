@@ -1,6 +1,6 @@
-"""Propose what a text says against a value that people have loaded or set, so that it appears in Review."""
+"""Bring claims to Review: those that no check has confirmed, and those against what people have loaded or set."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.proposals.proposal_writer import find_proposal, to_input
@@ -9,19 +9,25 @@ from engine.memory.reads.stored_claims import ClaimLink
 from engine.model.claims import Claim, Statement, has_ended, is_member
 from engine.model.commands import Command, Propose, RetireItem, ReviseItem
 from engine.model.state import ItemState
-from memql.types.values import Value
+from memql.types.values import Value, to_plain_json
 
 CONFLICT_CATEGORY = "claim"
+DOUBTS: Mapping[str, str] = {
+    "value": "the text doesn't confirm it",
+    "name": "the text doesn't have that name",
+    "ambiguous": "the name may mean an existing node, and this would create another",
+    "taken": "another node has that name, which is unique, so rename that one first",
+}
 
 
 def propose_change(
-    view: ReadView, claim: Claim, command: Command, others: Sequence[Claim] = (), key: str = ""
+    view: ReadView, claim: Claim, command: Command, others: Sequence[Claim] = (), key: str = "", text: str = ""
 ) -> Iterator[Propose]:
     """Yield the proposal of a claim, unless it was made before. It goes with `others` too, whose values it has."""
     key = f"{claim.item.id}/{key}"
     if find_proposal(view, claim.item.owner, key) is None:
         yield Propose(
-            text=_describe(claim),
+            text=text or f"A text disagrees about {_describe(claim.statement)}: “{claim.item.properties['sentence']}”",
             command=type(command).__name__,
             input=to_input(command),
             category=CONFLICT_CATEGORY,
@@ -32,13 +38,30 @@ def propose_change(
         )
 
 
-def _describe(claim: Claim) -> str:
-    statement = claim.statement
+def _describe(statement: Statement) -> str:
     subject = f"{statement.subject.label} {statement.subject.name}".strip()
-    matter = f"the {statement.property} of {subject}" if statement.property else subject
     if statement.category == "relation":
-        matter = f"a relation {statement.property} of {subject}"
-    return f"A text disagrees about {matter}: “{claim.item.properties.get('sentence')}”"
+        return f"a relation {statement.property} of {subject}"
+    return f"the {statement.property} of {subject}" if statement.property else subject
+
+
+def propose_confirmation(view: ReadView, claim: Claim) -> Iterator[Propose]:
+    """Yield the proposal that a doubtful claim counts. It then follows its text like any other."""
+    statement = claim.statement
+    properties = claim.item.properties
+    value = " ".join(
+        str(to_plain_json(each)) for each in (statement.value, statement.details) if each not in (None, "")
+    )
+
+    if statement.category == "name":
+        matter = f"a new {statement.subject.label} {value}"
+    else:
+        ends = statement.negated or statement.category == "end"
+        matter = f"{'the end of ' * ends}{value and f'{value} as '}{_describe(statement)}"
+    text = f"The model has read {matter}, but {DOUBTS[str(properties['doubt'])]}: “{properties['sentence']}”"
+
+    confirmation = ReviseItem(id=claim.item.id, set={"subject_key": properties["pending_key"]})
+    return propose_change(view, claim, confirmation, key="doubt", text=text)
 
 
 def propose_values(view: ReadView, node: ItemState, links: Sequence[ClaimLink]) -> Iterator[Propose]:

@@ -13,7 +13,7 @@ from engine.database.read.read_options import ANY_TIME
 from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.batch import GONE_SOURCE_CODES, WORKER, is_temporary
 from engine.memory.lifecycle.claims.changes import Changes
-from engine.memory.lifecycle.claims.conflicts import propose_values
+from engine.memory.lifecycle.claims.conflicts import propose_confirmation, propose_values
 from engine.memory.lifecycle.claims.identity import Resolver, Target
 from engine.memory.lifecycle.claims.named_nodes import exists, load_names
 from engine.memory.lifecycle.claims.node_relations import RelationPlanner, Side
@@ -175,6 +175,9 @@ class Filling:
         return [*plan.retirements.values(), *plan.additions.values(), *proposals.values()]
 
     def _plan_proposals(self, claims: StoredClaims, resolver: Resolver) -> Iterator[Command]:
+        for claim in claims.read(self._changes.claims):
+            if claim.is_pending and not claim.item.retired:
+                yield from propose_confirmation(claims.view, claim)
         for node in map(resolver.read_node, self._list_own_nodes(claims)):
             if exists(claims.view, node):
                 yield from propose_values(claims.view, node, claims.list_links(node.root))
@@ -203,7 +206,7 @@ def _is_allowed(type_: ExtractedType, claim: Claim) -> bool:
 
 def _find_object(resolver: Resolver, claim: Claim) -> int | None:
     other = claim.statement.other
-    if claim.item.retired or other is None or not other.key:
+    if claim.item.retired or claim.is_pending or other is None or not other.key:
         return None
     is_own = read_audience(other.key) == find_audience(claim.item.owner, claim.item.domain)
     target = resolver.resolve(other) if is_own else resolver.find_shared(other)

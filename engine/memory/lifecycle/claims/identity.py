@@ -1,7 +1,8 @@
 """Decide which node a name in a claim means. The result depends on the claims and on people, but not on their order.
 
 A name means the node to which people have given it. Else it means what claims call so too, or have renamed, and
-else a thing of its own. A name with several meanings waits. Nothing is merged by similarity.
+else a thing of its own. A name with several meanings waits. A namesake has a key of its own.
+Nothing is merged by similarity.
 """
 
 from collections.abc import Iterator
@@ -103,6 +104,8 @@ class Resolver:
         return frozenset(map(self._locate, things))
 
     def _find_peoples_nodes(self, thing: Thing) -> list[ItemState]:
+        if thing.is_namesake:
+            return []
         holders = self.lookup.find(thing)
         if holders.current:
             return [node for node in holders.current if not self._has_name_from_claims(node, thing.name)]

@@ -9,6 +9,7 @@ import numpy as np
 from engine.database.read.hidden_sentences import blank_sentences, find_lost_sentences, read_memory_versions
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.annotation_step import read_stored_annotation
+from engine.memory.lifecycle.claims.dates import find_date
 from engine.memory.lifecycle.ignored_sentences import blank_ignored, find_ignored
 from engine.memory.lifecycle.proposals.verdicts import find_memory
 from engine.memory.lifecycle.store_reads import read_earlier_events
@@ -46,7 +47,8 @@ class TextSelector:
         unread = {}
         for event in events:
             orphan_count, has_erased_claim = self._examine_claims(event)
-            digest = zlib.crc32(repr((ignored.get(event.id), orphan_count)).encode(), self._types_digest) + 1
+            state = ignored.get(event.id), orphan_count, *filter(None, [find_date(event)])  # 0.7.0 read no dates.
+            digest = zlib.crc32(repr(state).encode(), self._types_digest) + 1
             if digest != marks.get(event.root) and not has_erased_claim:
                 unread[event.id] = digest
         return unread
@@ -86,17 +88,35 @@ class TextSelector:
         return [event for event in view.last_known_items(sorted(roots)) if not event.retired]
 
     def read_texts(self, events: Sequence[ItemState]) -> list[Text]:
-        """Return these events of one stream, with those that explain them, in the order of a reader."""
+        """Return these events with those that explain them: stream by stream, and each in the order of a reader."""
         view = self._view
         roots = {event.root for event in events}
-        earlier = [other for event in events for other in self._list_earlier(event) if other.root not in roots]
-        distinct = list({event.root: event for event in (*events, *earlier)}.values())
-        distinct.sort(
-            key=lambda event: read_order(find_memory(view, event) or event) if is_section(event) else event.root
+        ranks = {stream: rank for rank, stream in enumerate(dict.fromkeys(event.stream for event in events))}
+        earlier = [other for event in events for other in self._list_earlier(event)]
+        earlier += (
+            first for root in {it.stream for it in events if is_section(it)} for first in self._list_first(root)
         )
+
+        def find_place(event: ItemState) -> tuple[int, float]:
+            return ranks[event.stream], read_order(find_memory(view, event) or event) if is_section(
+                event
+            ) else event.root
+
+        distinct = sorted({event.root: event for event in (*earlier, *events)}.values(), key=find_place)
 
         ignored = find_ignored(view, distinct, {})
         return [Text(self._blank(event, ignored.get(event.id, ())), event.root in roots) for event in distinct]
+
+    def _list_first(self, stream: int) -> Iterator[ItemState]:
+        """Yield the first section of a document, which may tell its date."""
+        view = self._view
+        memories = view.scope.columns.column("root")[view.scope.visible_in_stream(stream, "Memory")]
+        following = view.adjacency.column("source")[
+            view.adjacency.find_current(memories, "out", "FOLLOWS", view.position)
+        ]
+        for memory in np.setdiff1d(memories, following)[:1].tolist():
+            sections = view.last_known_items(find_sources(view, memory))
+            yield from (section for section in sections if section.stream == stream and self._is_shown(section))
 
     def _list_earlier(self, event: ItemState) -> Iterator[ItemState]:
         view = self._view

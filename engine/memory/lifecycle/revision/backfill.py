@@ -6,9 +6,10 @@ interrupted and repeated. A language model reads them as its worker does: each o
 """
 
 from collections import Counter, defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
+from functools import partial
 from itertools import chain, takewhile
 
 import numpy as np
@@ -20,8 +21,8 @@ from engine.memory.lifecycle.calls.step import record_calls
 from engine.memory.lifecycle.claims.step import read_claims
 from engine.memory.lifecycle.documents.update import link_again
 from engine.memory.lifecycle.lesson_step import record_lessons
-from engine.memory.lifecycle.reading_progress import find_lock_keys, split_segments
-from engine.memory.lifecycle.revision.derivation import ContextPool, derive_again, plan_events
+from engine.memory.lifecycle.reading_progress import find_lock_keys, group_documents, split_segments
+from engine.memory.lifecycle.revision.derivation import ContextPool, derive_from_documents, plan_events
 from engine.memory.lifecycle.runs import write_run
 from engine.memory.lifecycle.tracking.steps import track_again
 from engine.model.commands import RememberFact
@@ -131,17 +132,25 @@ class _Reading:
         queues = defaultdict(list)
         for segment in segments:
             queues[columns.column("owner")[segment[0]]].append(segment)
-        with ThreadPoolExecutor(self.tenant.limits.model_concurrency, "backfill") as executor:
-            list(executor.map(self._read_in_order, queues.values()))
+        concurrency = self.tenant.limits.model_concurrency
+        read = partial(self._read_in_order, parallel_calls=max(concurrency // len(queues), 1))
+        with ThreadPoolExecutor(concurrency, "backfill") as executor:
+            list(executor.map(read, queues.values()))
 
-    def _read_in_order(self, segments: Sequence[list[int]]) -> None:
+    def _read_in_order(self, segments: Sequence[list[int]], parallel_calls: int = 1) -> None:
         keys = find_lock_keys(self.tenant.columns, chain(*segments))
         with self.tenant.model_locks.hold(keys), self.contexts.borrow() as context:
-            for segment in segments:
+            for group in group_documents(self.tenant.columns, segments):
                 if self.has_only_types:
-                    self.batches.append(read_claims(context, segment))
-                elif self.is_dry_run:
-                    self.batches.append(plan_events(context, segment))
+                    self.batches.append(read_claims(context, [*chain(*group)], parallel_calls))
+                    self.finished.update(*group)
+                    continue
+
+                batches: Iterator[Batch]
+                if self.is_dry_run:
+                    batches = (plan_events(context, segment) for segment in group)
                 else:
-                    self.batches.append(derive_again(context, segment, counts_events=True))
-                self.finished.update(segment)
+                    batches = derive_from_documents(context, group, parallel_calls, counts_events=True)
+                for segment, batch in zip(group, batches, strict=True):
+                    self.batches.append(batch)
+                    self.finished.update(segment)

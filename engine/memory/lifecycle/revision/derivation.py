@@ -60,13 +60,16 @@ class ContextPool:
             self._idle.append(context)
 
 
-def derive_again(context: StepContext, dense_ids: Sequence[int], *, counts_events: bool = False) -> Batch:
+def derive_again(
+    context: StepContext, dense_ids: Sequence[int], *, counts_events: bool = False, claims: Batch | None = None
+) -> Batch:
     """Make the items of events those that they give now. With a slow extractor they must be a segment, whose locks the
-    caller holds, and the progress is recorded. With `counts_events`, they are added to the events of the run."""
+    caller holds, and the progress is recorded. With `counts_events`, they are added to the events of the run. If their
+    `claims` are read already, these are counted."""
     tenant, columns = context.tenant, context.tenant.columns
     stream = int(columns.column("stream")[dense_ids[0]])
     end = read_state(columns, "consolidated", stream)
-    claims = read_claims(context, dense_ids)  # First, since only this step is free when a failure repeats it.
+    claims = claims or read_claims(context, dense_ids)  # First, since only this is free when a failure repeats it.
     batch = plan_events(context, dense_ids)
     batch.claim_count = claims.claim_count
     batch.usage += claims.usage
@@ -78,6 +81,16 @@ def derive_again(context: StepContext, dense_ids: Sequence[int], *, counts_event
             updates = [StateInput(id=each.id, set=values) for each in view.last_known_items([stream]) if values]
         write_state(context.tenant, updates)
     return batch
+
+
+def derive_from_documents(
+    context: StepContext, segments: Sequence[Sequence[int]], parallel_calls: int, *, counts_events: bool = False
+) -> Iterator[Batch]:
+    """Do the same for segments of one owner's documents, whose claims are read together. Yield the batch of each."""
+    claims = read_claims(context, [dense for segment in segments for dense in segment], parallel_calls)
+    for segment in segments:
+        yield derive_again(context, segment, counts_events=counts_events, claims=claims)
+        claims = Batch(())
 
 
 def revise_events(context: StepContext, dense_ids: Sequence[int], *, applies_labels: bool = False) -> Batch:

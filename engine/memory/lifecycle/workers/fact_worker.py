@@ -1,9 +1,11 @@
 """The worker that finds facts with a slow extractor, such as a language model, after the memories exist.
 
 Events therefore become memories at once, whether the extractor is available or not. The worker's thread starts jobs, up
-to `limits.model_concurrency` at once. A job reads the next segment of one owner, or settles some doubtful pairs. Owners
-take turns, and one whose job has failed waits alone. Only a stream that keeps failing while the model responds is
-passed by its owner's other streams, which would otherwise wait forever.
+to `limits.model_concurrency` calls at once. A job reads the next segment of one owner, or settles some doubtful pairs.
+One that fills types from documents takes the calls that no other owner needs.
+
+Owners take turns, and one whose job has failed waits alone. Only a stream that keeps failing while the model responds
+is passed by its owner's other streams, which would otherwise wait forever.
 """
 
 import threading
@@ -11,11 +13,13 @@ from collections.abc import Callable, Hashable, Mapping, Sequence, Set
 from dataclasses import dataclass, replace
 from functools import partial
 
+import numpy as np
 import structlog
 
 from engine.database.read.read_options import ANY_TIME
 from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.batch import WORKER, StepContext, write_state
+from engine.memory.lifecycle.claims.step import reads_claims
 from engine.memory.lifecycle.doubts.arbitration import Arbitration
 from engine.memory.lifecycle.reading_backlog import (
     BackfillEstimator,
@@ -29,14 +33,18 @@ from engine.memory.lifecycle.reading_progress import (
     find_lock_keys,
     find_waiting_ranges,
     group_by_owner,
+    group_documents,
     list_events,
     read_state,
     split_segments,
 )
-from engine.memory.lifecycle.revision.derivation import ContextPool, derive_again
+from engine.memory.lifecycle.revision.derivation import ContextPool, derive_again, derive_from_documents
 from engine.memory.lifecycle.state import ConsolidationState
+from engine.memory.llm.claims.extractor import measure_call
+from engine.memory.llm.claims.passages import count_fitting_documents
 from engine.memory.llm.model_extractor import STALL_CODES, ModelFactExtractor
 from engine.model.commands import FoldState, StateInput
+from engine.model.documents import read_body
 from engine.model.record_format import Record
 from engine.runtime.refusals import RefusedError, describe_bug, describe_for_log
 from engine.runtime.worker import BUG_PROBLEM, MAX_BACKOFF, RetryingWorker, WorkerPhase, WorkerStatus, increase_backoff
@@ -88,7 +96,8 @@ class FactWorker(RetryingWorker):
         self._fallback_progress: dict[str, int] = {}
         """For owners who wait for a failing model, up to which event the parser has read."""
         # `_condition` guards these.
-        self._jobs: set[str | None] = set()
+        self._jobs: dict[str | None, int] = {}
+        """How many calls each may make at once."""
         self._retries: dict[str | None, _Retry] = {}
         self._gathering_until: dict[int, float] = {}
         """For streams that were just read to their end, when their next events are read together."""
@@ -194,11 +203,30 @@ class FactWorker(RetryingWorker):
             is_gathering = len(ranges) == 1 and next(iter(ranges)) in self._gathering_until
             if is_gathering or not ranges:
                 continue
-            if self._start(owner, partial(self._read_next, ranges), find_lock_keys(self._tenant.columns, ranges)):
+            calls = self._choose_calls(owner, ranges)
+            keys = find_lock_keys(self._tenant.columns, ranges)
+            if self._start(owner, partial(self._read_next, ranges, calls), keys, calls):
                 self._last_owner = owner
                 self._jobs_since_arbitration += 1
         if not self._jobs:
             self._start_arbitration()
+
+    def _choose_calls(self, owner: str, ranges: Ranges) -> int:
+        """Return how many calls an owner's next job may make at once. After a failure it reads one segment alone, so
+        that the stream at fault is found."""
+        columns = self._tenant.columns
+        last_events = np.array([end for _, end in ranges.values()], np.int64)
+        with self._condition:
+            if owner in self._retries or not columns.are_put_sections(last_events).any():
+                return 1
+            others = self._waiting.keys() - self._jobs.keys() - self._retries.keys() - {owner}
+            free_count = self._count_free_calls()
+
+        keys = find_lock_keys(columns, ranges)
+        return max(free_count - sum(keys.isdisjoint(find_lock_keys(columns, self._waiting[it])) for it in others), 1)
+
+    def _count_free_calls(self) -> int:
+        return self._tenant.limits.model_concurrency - sum(self._jobs.values())
 
     def _start_arbitration(self) -> None:
         with self._condition:
@@ -207,11 +235,11 @@ class FactWorker(RetryingWorker):
 
     def _can_start(self, job: str | None) -> bool:
         with self._condition:
-            has_room = len(self._jobs) < self._tenant.limits.model_concurrency and job not in self._jobs
+            has_room = self._count_free_calls() > 0 and job not in self._jobs
             is_due = job not in self._retries or self._retries[job].due_at <= self._clock.monotonic()
             return has_room and is_due and not self._is_closing
 
-    def _start(self, job: str | None, work: Callable[[], None], keys: Set[Hashable]) -> bool:
+    def _start(self, job: str | None, work: Callable[[], None], keys: Set[Hashable], calls: int = 1) -> bool:
         """Start a job that holds these locks, unless they are taken or the process can't start a thread now."""
         if not self._tenant.model_locks.try_acquire(keys):
             return False
@@ -222,7 +250,7 @@ class FactWorker(RetryingWorker):
                 self._tenant.model_locks.release(keys)
                 log.error("worker not started", worker=self.name, problem=str(error))
                 return False
-            self._jobs.add(job)
+            self._jobs[job] = calls
             return True
 
     def _read_with_fallback(self, owner: str, is_needed: Callable[[], bool]) -> None:
@@ -266,7 +294,7 @@ class FactWorker(RetryingWorker):
         finally:
             self._tenant.model_locks.release(keys)
             with self._condition:
-                self._jobs.remove(job)
+                del self._jobs[job]
                 if retry is None:
                     self._retries.pop(job, None)
                 elif code != "LLM_RESTS":  # No call was sent, so this says nothing about the job.
@@ -285,14 +313,20 @@ class FactWorker(RetryingWorker):
         backoff = increase_backoff(last.backoff, maximum=MAX_BACKOFF if is_own_fault else _MAX_OUTAGE_BACKOFF)
         return _Retry(problem.message, backoff, self._clock.monotonic() + backoff, last.reply_count)
 
-    def _read_next(self, ranges: Ranges) -> None:
-        """Read the first segment in the waiting ranges of an owner."""
+    def _read_next(self, ranges: Ranges, calls: int) -> None:
+        """Read the first segment in the waiting ranges of an owner, or the documents for one round of calls."""
         tenant, started_at = self._tenant, self._clock.monotonic()
         events = self._list_waiting(ranges)
         with self._contexts.borrow() as context:
             if not events:
                 _skip_removed_events(context, ranges)
                 return
+            if calls > 1 and reads_claims(context) and (documents := self._select_documents(context, events, calls)):
+                for _ in derive_from_documents(context, documents, calls):
+                    if self._is_closing:
+                        break
+                return
+
             segment = split_segments(tenant.columns, events[: tenant.limits.consolidation_events])[0]
             stream = int(tenant.columns.column("stream")[segment[0]])
             try:
@@ -305,6 +339,19 @@ class FactWorker(RetryingWorker):
             self._stream_failures.pop(stream, None)
             if batch.usage.calls and segment == events:
                 self._gathering_until[stream] = started_at + tenant.limits.model_gather_ms / 1000
+
+    def _select_documents(self, context: StepContext, events: Sequence[int], calls: int) -> list[list[int]]:
+        """Return the segments of the documents with which some events begin, as far as they fill so many calls."""
+        assert self._extractor
+        columns = self._tenant.columns
+        events = events[: calls * self._tenant.limits.consolidation_events]
+        segments = group_documents(columns, split_segments(columns, events))[0]
+        if not columns.are_put_sections(np.array(segments[0])).all():
+            return []
+
+        with context.read_view() as view:
+            sizes = [sum(len(read_body(section)) for section in view.items(segment)) for segment in segments]
+        return segments[: count_fitting_documents(sizes, measure_call(self._extractor), calls)]
 
     def _let_others_pass(self, stream: int, refusal: Refusal) -> bool:
         """Count a failure of a stream if its texts seem to be the cause. Return whether others pass it from now on."""

@@ -3,6 +3,7 @@
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
+from datetime import datetime
 
 from engine.memory.llm.claims.passages import Passage, PassageBuilder, Sentence, Text, count_characters
 from engine.memory.llm.claims.prompt import ClaimsReply, KnownNode, create_prompt
@@ -21,16 +22,20 @@ _REQUEST_SHARE = 0.5
 
 @dataclass(slots=True)
 class ClaimReading:
-    """What the model has found in some sentences. `failed` are the texts of which it couldn't read all."""
+    """What the model has found in some sentences. `failed` are the texts of which it couldn't read all, and `dates`
+    those that documents give themselves, by their streams."""
 
+    first_event: str
     claims: list[FoundClaim] = field(default_factory=list)
     rejections: list[Rejection] = field(default_factory=list)
     failed: set[Text] = field(default_factory=set)
+    dates: dict[int, datetime] = field(default_factory=dict)
     usage: ModelUsage = field(default_factory=ModelUsage)
 
 
 class ClaimExtractor:
-    """Reads some texts of one audience, in their order. `find_known` returns the nodes that a passage may name."""
+    """Reads some texts of one audience. Several threads may do so. `find_known` returns the nodes that a passage may
+    mean."""
 
     def __init__(
         self,
@@ -47,7 +52,7 @@ class ClaimExtractor:
 
         options = extractor.model.options
         self._passages = PassageBuilder(texts, options.context_characters)
-        self.groups = list(self._passages.group(int(options.request_characters * _REQUEST_SHARE)))
+        self.groups = self._passages.group(measure_call(extractor))
         """The sentences of each call, if none fails."""
 
     def list_prompts(self) -> Iterator[Prompt[ClaimsReply]]:
@@ -57,7 +62,7 @@ class ClaimExtractor:
 
     def read(self, group: Sequence[Sentence]) -> ClaimReading:
         """Read one of the groups. Raise `RefusedError` if it has to wait for the model."""
-        reading = ClaimReading()
+        reading = ClaimReading(group[0].parent.event.id)
         budget = self._extractor.create_budget()
         queue = deque([group])
         while queue:
@@ -88,7 +93,13 @@ class ClaimExtractor:
         reader = ReplyReader(self._types, self._audience, passage, known)
         reading.claims += reader.read(reply)
         reading.rejections += reader.rejections
+        reading.dates |= reader.dates
         return None
+
+
+def measure_call(extractor: ModelFactExtractor) -> int:
+    """Return how many characters one call reads."""
+    return int(extractor.model.options.request_characters * _REQUEST_SHARE)
 
 
 def _can_split(sentences: Sequence[Sentence]) -> bool:
