@@ -9,6 +9,8 @@ from engine.model.state import ItemState
 from engine.text.time_expressions import find_time_expressions, to_datetime
 from memql.types.values import micros
 
+_AROUND_DATE = re.compile(r"(?<!\d)[-_/](?=\d{4}-\d\d)|(?<=\d{4}-\d\d-\d\d)[-_./]")
+"""What joins a date to the rest of a path."""
 _YEAR = re.compile(r"(?<![^\W_])(?:19|20)\d\d(?![^\W_])")
 
 
@@ -40,7 +42,7 @@ def _read_date(text: str, *, is_whole: bool = False) -> datetime | None:
         if time.hour or time.minute:
             return time.astimezone(UTC) if time.tzinfo else time.replace(tzinfo=UTC)
 
-    expressions = find_time_expressions(re.sub(r"(?<=\d\d-\d\d)[-_](?!\d)", " ", text), None)
+    expressions = find_time_expressions(_AROUND_DATE.sub(" ", text), None)
     if expressions:
         start, end, last = expressions[-1].start, expressions[-1].end, expressions[-1].time_span.end
     else:

@@ -40,7 +40,7 @@ and nothing from a question, wish, undecided plan, joke or story. Many texts tel
 - `other_names`: abbreviations and other full names that the texts give it; no mere surname, typo or description.
 - `known`: the id of the `known` record that it is, also under a shorter name, a pronoun or a description; "new" if it
   surely is none of those with a like name; "" if there is none, or you can't tell.
-Two things with one name are two entries.
+Two things with one name are two entries. List a thing again for each further document that tells of it.
 
 `values`: one for each new value, and for each member of a list, in the order of the text.
 - `sentence`: the number of the `read` sentence that states it. `thing`: an id, also of a `known` record. `field`: one

@@ -137,18 +137,8 @@ class ReplyReader:
             raise _RejectedError("invalid", f"a `{type_.title}` has no valid name, and is no known record")
         self._things[reply.id] = found
 
-        namings = [claim for place in self._list_places(found) for claim in self._list_namings(found, place)]
+        namings = self._list_namings(found, found.sentence) if found.sentence and found.sentence in self._new else ()
         return [*namings, *self._read_aliases(found)]
-
-    def _list_places(self, named: NamedThing) -> list[Sentence]:
-        """Return a sentence that names a thing for each document, so that it stays with either."""
-        first = named.sentence
-        places = {first.stream: first} if first and first in self._new else {}
-        if named.thing.name and not named.thing.is_namesake and not named.doubt:
-            others = (it for it in self._passage.new if it.stream not in places)
-            for sentence in (it for it in others if names(it, named.thing.name)):
-                places.setdefault(sentence.stream, sentence)
-        return list(places.values())
 
     def _read_aliases(self, named: NamedThing) -> Iterator[FoundClaim]:
         type_ = named.type
