@@ -3,16 +3,11 @@
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-import httpx
-
 from engine.database.journal.directory_lock import find_holder
-from server.config.auth_settings import ADMIN_KEY
-from server.config.listener import is_local
 from server.config.settings import Settings
-from server.config.trusted_certificates import create_system_tls_context
 from server.diagnosis.finding import Finding
+from server.diagnosis.readiness import READINESS_ERRORS, read_readiness
 
-_TIMEOUT_SECONDS = 10
 _RECENT_SECONDS = 3_600
 _REMEDY = (
     "spread the users over more partitions and processes, or use faster processors: "
@@ -25,20 +20,12 @@ def check_load(settings: Settings) -> Iterator[Finding]:
     if not (holder and holder.url):
         return
     try:
-        reports = _read_load(settings, holder.url)
-    except (httpx.HTTPError, httpx.InvalidURL, ValueError, KeyError) as error:
+        reports = list(read_readiness(settings, holder.url)["load"])
+    except READINESS_ERRORS as error:
         message = f"the server at {holder.url} doesn't report its load ({type(error).__name__})"
         yield Finding("warning", message, "read `load` in /readyz with the administrator's key")
         return
     yield from map(_describe, reports)
-
-
-def _read_load(settings: Settings, url: str) -> list[Mapping[str, Any]]:
-    key_file = settings.data / ADMIN_KEY
-    headers = {"authorization": f"Bearer {key_file.read_text('utf-8').strip()}"} if key_file.exists() else {}
-    # A proxy can't reach this machine's own addresses.
-    with httpx.Client(verify=create_system_tls_context(), trust_env=not is_local(httpx.URL(url).host)) as http:
-        return list(http.get(f"{url}/readyz", headers=headers, timeout=_TIMEOUT_SECONDS).json()["load"])
 
 
 def _describe(report: Mapping[str, Any]) -> Finding:

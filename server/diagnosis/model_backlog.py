@@ -1,10 +1,14 @@
-"""Check what the language model has yet to read, by the journals of the tenants: no server has to run."""
+"""Check what the language model has yet to read, by the journals of the tenants: no server has to run.
+
+One that does run is asked whether it has a model, since that may be set only in its own command or environment.
+"""
 
 from collections.abc import Iterator
 from contextlib import closing, suppress
 from pathlib import Path
 
 from engine.database.journal.catalog_loader import load_catalog
+from engine.database.journal.directory_lock import find_holder
 from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import JOURNAL_READ_ERRORS
 from engine.database.journal.salvage import JOURNAL_FILE, connect_read_only
@@ -18,6 +22,7 @@ from server.config.fact_extractor_choice import create_fact_extractor
 from server.config.settings import Settings
 from server.diagnosis.finding import Finding
 from server.diagnosis.partitions import describe_journal, list_journals
+from server.diagnosis.readiness import READINESS_ERRORS, read_readiness
 from server.installation import program_name
 
 _MAX_WAITING_SECONDS = 900
@@ -26,13 +31,25 @@ _WAITING_REMEDY = "read the problem in /readyz; without one, use the tenant, or 
 
 
 def check_model_backlog(settings: Settings) -> Iterator[Finding]:
+    if settings.fact_extractor != "openai" and _has_server_with_model(settings):
+        # No call is made: the estimates only need the sizes of calls.
+        settings = settings.model_copy(update={"fact_extractor": "openai"})
     if (extractor := create_fact_extractor(settings, SystemClock())) is None:
         return
+
     findings: list[Finding] = []
     for directory in (each for journals in list_journals(settings).values() for each in journals.values()):
         with suppress(*JOURNAL_READ_ERRORS):  # The check of the tenants reports it.
             findings += _check_tenant(directory, extractor, settings.limits.consolidation_events)
     yield from findings or [Finding("ok", "no message waits for the language model")]
+
+
+def _has_server_with_model(settings: Settings) -> bool:
+    holder = find_holder(settings.data)
+    if holder and holder.url:
+        with suppress(*READINESS_ERRORS):  # The check of the load reports it.
+            return bool(read_readiness(settings, holder.url)["has_language_model"])
+    return False
 
 
 def _check_tenant(directory: Path, extractor: ModelFactExtractor, batch_size: int) -> Iterator[Finding]:

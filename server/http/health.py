@@ -15,6 +15,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from engine.embedding.openai_compatible import RemoteEmbedder
+from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.runtime.priorities import Priority
 from engine.runtime.worker import WorkerPhase, WorkerStatus
 from engine.tenant.tenant import Tenant
@@ -94,6 +95,7 @@ def readiness_report(tenants: TenantAccess, settings: Settings) -> dict[str, Any
         "graph_engine": settings.graph_engine,
         "embedder": {"model": embedder.model, "state": embedder.state, "problem": embedder.problem or None},
         "fact_extractor": tenants.registry.extractor.method,
+        "has_language_model": isinstance(tenants.registry.extractor, ModelFactExtractor),
         "missing_models": _list_missing_models(tenants, settings),
         "load": [_load_report(tenants)],
         "tenants": tenant_reports,
