@@ -56,25 +56,36 @@ def _choose_lists(lookup: Lookup, finder: NodeFinder | None, writer: NodeWriter)
         return [*own, *certain, *asked]
 
     # Whoever asks the catalog for a thing that they have may mean theirs, so those follow.
-    others = _choose_from_catalog(lookup, mentions, named)
+    others = _choose_from_catalog(lookup, writer, mentions, named)
     if others:
         return [*others, *(each.records for each in found if each.neighbours)]
     return own or list(_find_prose(lookup))
 
 
-def _choose_from_catalog(lookup: Lookup, mentions: Sequence[NodeMention], named: list[RecordList]) -> list[RecordList]:
+def _choose_from_catalog(
+    lookup: Lookup, writer: NodeWriter, mentions: Sequence[NodeMention], named: list[RecordList]
+) -> list[RecordList]:
     intent = lookup.intent
     certain = [records for records in named if records.is_named]
     decided = [mention for mention in mentions if mention.is_whole or mention.count == 1]
     is_covered = _measure_coverage(lookup, decided) >= _MOST_WORDS
     if named and is_covered and intent.several < LIKELY:
         return named
+
     searched = search_catalog(lookup)
-    if searched and not any(searched.count == 1 and searched.versions == records.versions for records in certain):
-        # Another name is rather one of the search words, as the brand is in "Korvo headphones".
-        is_meant = is_covered and all(mention.is_whole and mention.probability >= _SURE_NAME for mention in decided)
-        return [searched, *(records for records in certain if is_meant and records.display is searched.display)]
-    return named
+    if not searched or any(searched.count == 1 and searched.versions == records.versions for records in certain):
+        return named
+
+    # The search also finds the neighbours of a named node, though the request may ask for a field of the node itself.
+    of_other_types = [records for records in certain if records.display is not searched.display]
+    asked = [records for records in of_other_types if writer.asks_beyond(records.display, [searched.display])]
+
+    # Another name is rather one of the search words, as the brand is in "Korvo headphones".
+    is_meant = is_covered and all(mention.is_whole and mention.probability >= _SURE_NAME for mention in decided)
+    meant = [records for records in certain if is_meant and records not in asked]
+    if searched.display in lookup.named_types:  # Then the name only selects among those of that type.
+        meant = [records for records in meant if records not in of_other_types]
+    return [*asked, searched, *meant]
 
 
 def _find_mentions(lookup: Lookup, finder: NodeFinder, writer: NodeWriter) -> list[NodeMention]:
