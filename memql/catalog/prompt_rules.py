@@ -65,6 +65,8 @@ class NodeDisplay:
     """Whether the caption is a name, and not just a key."""
     is_always: bool = False
     """Whether each context has the reader's nodes, whatever the request."""
+    lists_fields: bool = False
+    """Whether `@context` lists its fields, and so hides the others from searches and queries of models too."""
 
     @property
     def has_texts(self) -> bool:

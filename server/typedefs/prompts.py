@@ -97,6 +97,7 @@ def _build_display(types: TypeDefinitions, node: NodeType) -> NodeDisplay:
         time_property=_find_time_property(node),
         has_name=caption is not None and (caption.is_name or caption.name in _USUAL_NAMES),
         is_always=node.context is not None and node.context.is_always,
+        lists_fields=node.context is not None and node.context.fields is not None,
     )
 
 

@@ -147,7 +147,8 @@ def _describe(sources: Sources, remarks: str, rejected: Sequence[int]) -> Writte
         lines.append(
             Line(str(number), message.item, body, cause, shares, name_labels(sentences), None, heading, statements)
         )
-        noted_items += [note.item for note in draft.find_notes(sentences) if note.item is not message.item]
+        for note in draft.find_notes(sentences):
+            noted_items += [item for item in (note.item, *note.nodes) if item is not message.item]
     omissions = {
         message.item.dense: selection.omissions.get(message, Omission.NO_SPACE)
         for message in (each.sentence.message for each in candidates)

@@ -1,6 +1,6 @@
 """The lines that were chosen so far. A unit of lines is added as a whole or not at all, and the text always fits."""
 
-from collections.abc import Iterable, Mapping, Sequence, Set
+from collections.abc import Callable, Iterable, Mapping, Sequence, Set
 from dataclasses import dataclass, field, replace
 from enum import Enum
 from itertools import pairwise
@@ -68,7 +68,12 @@ class Unit:
 
 class Draft:
     def __init__(
-        self, corpus: Corpus, profile: Profile | None, budget: int, dated: Mapping[Sentence, Sentence]
+        self,
+        corpus: Corpus,
+        profile: Profile | None,
+        budget: int,
+        dated: Mapping[Sentence, Sentence],
+        note_values: Callable[[Sequence[Sentence]], Sequence[Note]],
     ) -> None:
         self.budget = self.limit = budget
         """The size that the text may have in the end, and with the lines that are being added."""
@@ -91,6 +96,8 @@ class Draft:
         self.dated = dated
         """Matches, each with the sentence that tells its time. That gets notes with its dates."""
         self.changes = Changes(corpus)
+        self._note_values = note_values
+        """Returns the notes on the values that some sentences of one message have given to typed nodes."""
         self.profile_text = self.state_text = self.text = self._entries_text = ""
         self.size = 0
 
@@ -170,7 +177,8 @@ class Draft:
         dates = (
             note for each in sentences if each in self.dated.values() for note in note_dates(each, self._corpus.zone)
         )
-        return [*note_attachments(sentences[0].message), *self.changes.find_notes(sentences), *dates]
+        changes = (*self.changes.find_notes(sentences), *self._note_values(sentences))
+        return [*note_attachments(sentences[0].message), *changes, *dates]
 
     def _mark_gaps(self, entries: Mapping[Message, Entry]) -> list[Entry]:
         marked = list(entries.values())

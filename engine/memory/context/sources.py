@@ -34,6 +34,7 @@ from engine.memory.context.pinned_lines import (
 from engine.memory.context.portrait import Portrait
 from engine.memory.context.profile_facts import ProfileStatement, find_profile_statements
 from engine.memory.context.records.records import Records
+from engine.memory.context.records.replaced_values import ReplacedValues
 from engine.memory.context.relative_dates import select_dated
 from engine.memory.context.request import Request
 from engine.memory.context.selection import Selection
@@ -100,7 +101,8 @@ class Sources:
         self._portrait = Portrait(self._own, history, request, is_personal=self._is_personal)
         self._is_answered = False
         """Whether a list, a sum, a thread or the user's tastes answer the request."""
-        self.draft = Draft(corpus, profile, budget, select_dated(request, self.candidates))
+        replaced = ReplacedValues(corpus, shows_nodes=request.wants_nodes)
+        self.draft = Draft(corpus, profile, budget, select_dated(request, self.candidates), replaced.find_notes)
         self.draft.outdated = self._portrait.find_outdated(self.candidates)
         self.selection = Selection(corpus, request, LaterStatements(histories), self.draft)
         likely = [each.sentence for each in self._messages if each.is_relevant][

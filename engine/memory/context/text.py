@@ -63,11 +63,13 @@ _PADDING = re.compile(r"(?<=\|) {2,}|(?<! ) {2,}(?=\|)|(-)-{3,}")
 
 
 class Note(NamedTuple):
-    """A remark below the line of some `sentences`. `item` is the item that it quotes, or else their message."""
+    """A remark below the line of some `sentences`. `item` is the item that it quotes, or else their message.
+    `nodes` are the typed nodes of which it shows something."""
 
     item: ItemState
     text: str
     sentences: Sequence[Sentence]
+    nodes: Sequence[ItemState] = ()
 
 
 @dataclass(frozen=True, slots=True)

@@ -239,7 +239,7 @@ class NodeWriter:
 
         shown = roots if len(roots) <= _MAX_WHOLE_NEIGHBOURS else roots[-_MAX_NEIGHBOURS:]
         items = self._view.items(self._view.scope.visible_versions(shown))
-        neighbours = [Neighbour(item, display, self._format_neighbour_name(item, display)) for item in items]
+        neighbours = [Neighbour(item, display, self.format_reference(item, display)) for item in items]
         return _Row(field.field, neighbours, len(roots))
 
     def _read_neighbours(self, field: ShownRelation, steps: RelationSteps, *, is_single: bool) -> list[Neighbour]:
@@ -255,11 +255,12 @@ class NodeWriter:
             of_node = self._format_properties(item, display, fields, _MAX_NEIGHBOUR_PROPERTIES)
             details = ", ".join(filter(None, (of_relation, of_node)))
 
-            name = self._format_neighbour_name(item, display)
+            name = self.format_reference(item, display)
             neighbours.append(Neighbour(item, display, f"{name} ({details})" if details else name))
         return neighbours
 
-    def _format_neighbour_name(self, node: ItemState, display: NodeDisplay) -> str:
+    def format_reference(self, node: ItemState, display: NodeDisplay) -> str:
+        """Return what stands for a node outside of its own line: its name, or else its type."""
         caption = self._format_caption(node, display)
         return caption if display.caption and caption else f"{display.title} {caption}".rstrip()
 
@@ -285,6 +286,10 @@ class NodeWriter:
         elif display.caption in description.user_properties:
             parts.append(f"(name {_format_author(description)})")
         return " ".join(parts)
+
+    def format_property(self, node: ItemState, display: NodeDisplay, field: ShownProperty) -> str:
+        """Return a field with its value and the mark of its author; empty if it has no value."""
+        return self._format_properties(node, display, [field])
 
     def _format_properties(
         self,
