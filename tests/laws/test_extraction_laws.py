@@ -1,11 +1,12 @@
 """After any edits, erasures and restarts, the typed graph equals one that is built anew from what remains.
 
 The stories share a server, which is restarted in the middle of all of them, without waiting for its workers. The
-model's replies are scripted.
+model's replies are scripted, and come in any order. Some documents have dates.
 """
 
 import itertools
 import random
+import time
 from dataclasses import dataclass
 
 import pytest
@@ -21,6 +22,9 @@ from tests.harness.servers.opened_directory import forked_program
 pytestmark = pytest.mark.slow
 
 STEPS = 14
+KEYS = "abcd"
+FILLER = " ".join(f"Line {number} tells nothing." for number in range(200))
+"""A document with it needs a call of its own."""
 COMPANIES = ("Norvik", "Halden", "Valvia", "Loaded", "Kestrel")
 LOADED = "CREATE (:Company {name: 'Loaded', founded: 1900, products: ['nails'], tier: 'gold'})"
 COMPANY_FORMS = (
@@ -40,13 +44,21 @@ COMPANY_FORMS = (
 DEAL_FORMS = ("My deal {deal} is worth {year}.", "My deal {deal} is with {company}.", "My deal {Unique} is worth 5.")
 
 
-@dataclass
+@dataclass(eq=False)
 class Text:
     """A section of the document with the key `place`, or a message of that user, whose memory has the ID."""
 
     place: str
     sentences: list[str]
     id: str = ""
+    remark: str = ""
+    """A sentence that states nothing."""
+
+    def write(self):
+        return " ".join([*self.sentences, self.remark]).strip()
+
+    def list_companies(self):
+        return {name for name in COMPANIES for sentence in self.sentences if name in sentence}
 
 
 class Story:
@@ -60,6 +72,8 @@ class Story:
         """The words that occur only once, each with the place of its text."""
         self.erased_words = []
         self.log = []
+        self.years = {key: self.random.choice((None, 2019, 2019, 2024)) for key in KEYS}
+        """Those in the titles of the documents."""
 
     def write_sentences(self, forms, place):
         sentences = []
@@ -82,22 +96,37 @@ class Story:
         return sentences
 
     def take_steps(self, db, count):
-        actions = [self.edit] * 5 + [self.say] * 2 + [self.remove, self.erase, self.forget, self.erase_user]
+        actions = [self.edit, self.edit_several] * 3 + [self.say] * 2 + [self.remove, self.erase, self.forget, self.erase_user]
         for action in self.random.choices(actions, k=count):
             action(db)
             self.log.append(action.__name__)
             if self.random.random() < 0.6:
                 wait_for_nodes(db)
 
-    def edit(self, db):
-        key = self.random.choice("abc")
-        old = [" ".join(text.sentences) for text in self.texts if text.place == key]
+    def edit(self, db, key=None):
+        """Remove some sections, reword others without changing what they state, and add one."""
+        key = key or self.random.choice(KEYS)
+        old = [text for text in self.texts if text.place == key]
         self.texts = [text for text in self.texts if text.place != key or self.random.random() < 0.6]
-        while " ".join(sentences := self.write_sentences(COMPANY_FORMS, key)) in old:
-            continue
-        self.texts.append(Text(key, sentences))
-        sections = (" ".join(text.sentences) for text in self.texts if text.place == key)
-        db.put_document(key, "\n\n".join(sections), title="Notes", domain="organization")
+        reworded = [text for text in self.texts if text.place == key and self.random.random() < 0.4]
+        for text in reworded:
+            text.remark = f"Draft {self.random.getrandbits(32)} is done."
+
+        # A statement that moves from a changed section to the new one would keep its time.
+        told = {word for text in old if text in reworded or text not in self.texts for word in text.list_companies()}
+        new = Text(key, self.write_sentences(COMPANY_FORMS, key))
+        if not (told & new.list_companies() or any(new.sentences == text.sentences for text in old)):
+            self.texts.append(new)
+
+        sections = [text.write() for text in self.texts if text.place == key] + [FILLER] * (key in "ab")
+        db.put_document(key, "\n\n".join(sections or ["Empty."]), title=self.name_document(key), domain="organization")
+
+    def edit_several(self, db):
+        for key in self.random.sample(KEYS, 3):
+            self.edit(db, key)
+
+    def name_document(self, key):
+        return f"Notes of {self.years[key]}" if self.years[key] else "Notes"
 
     def remove(self, db):
         if key := self.choose_document():
@@ -138,8 +167,9 @@ class Story:
         self.words = {word: own for word, own in self.words.items() if own != place}
 
     def rebuild(self, db):
-        """Tell the remaining sentences once, with no history."""
-        if sections := [" ".join(text.sentences) for text in self.texts if not text.id]:
+        """Tell the remaining sentences once, with no history and no dates: the oldest first."""
+        texts = sorted((text for text in self.texts if not text.id), key=lambda text: self.years[text.place] or 9999)
+        if sections := [" ".join(text.sentences) for text in texts]:
             db.put_document("all", "\n\n".join(sections), title="Notes", domain="organization")
         for text in (text for text in self.texts if text.id):
             db.user(text.place).add(" ".join(text.sentences), conversation=text.id)
@@ -166,7 +196,8 @@ def read_graphs(db):
 def test_graph_follows_from_what_remains(tmp_path, monkeypatch, partitions):
     stories = [Story(seed) for seed in list_seeds(2 if partitions else 3)]
     monkeypatch.delenv("MEMQL_EXAMPLES", raising=False)  # A server would take it for a setting.
-    with serve_claims() as (_, settings):
+    with serve_claims() as (model, settings):
+        model.failure = lambda _: time.sleep(random.random() / 5)
         settings |= {"embedder": "none"}
         with memql.open(tmp_path, settings=settings, program=forked_program()) as server:
             for story in stories:
