@@ -45,6 +45,7 @@ PERFORMANCE: Mapping[str, Commands] = {
         "python -m bench.manuals {aws-documentation}",
         "python -m bench.manuals {aws-documentation} --guides all --no-rest",
     ),
+    "extraction": ("python -m bench.extraction",),
     "erasure": ("python -m bench.users --users 100 3000",),
     "names": ("python -m bench.names --turns 12",),
     "peers": (_PEERS + " --locomo {locomo.json}",),
