@@ -63,9 +63,20 @@ TRAININGS: Mapping[str, Training] = {
         (*_SENTENCES, "engine/text/annotation/estimate.py"),
         ["engine/text/labels/weights/*"],
     ),
+    "corrections": Training(
+        "train corrections --write",
+        (
+            *_SENTENCES,
+            "engine/embedding/*",
+            "training/corrections/*",
+            "training/records/*",
+            "training/plea_chats/tuning.jsonl",
+        ),
+        ["engine/memory/forgetting/correction_weights/*"],
+    ),
     "pleas": Training(
         "train pleas --write",
-        (*_MODELS, "training/plea_chats/*", "engine/memory/forgetting/*"),
+        (*_MODELS, "training/plea_chats/*", "engine/memory/forgetting/**/*"),
         ["engine/memory/forgetting/weights.py"],
     ),
     "replacements": Training(

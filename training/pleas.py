@@ -26,6 +26,7 @@ from engine.memory.forgetting.chat import Chat, ChatMessage, Speaker, compare, l
 from engine.memory.forgetting.matter import find_candidates, join_signals, rank_candidates, read_reply
 from engine.memory.forgetting.pleas import Plea, find_plea
 from engine.memory.tracking.turns import PhraseModel
+from engine.model.claims import Statement
 from engine.runtime.refusals import unwrap
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
 from engine.text.annotation import Annotation, Reader, Surroundings
@@ -103,6 +104,9 @@ class WrittenChat:
 
     def is_hidden(self, message: ChatMessage, sentence: AnnotatedSentence) -> bool:
         return False
+
+    def read_claims(self, message: ChatMessage, sentence: AnnotatedSentence) -> Sequence[Statement]:
+        return ()
 
     def read_last(self, before: ChatMessage) -> Sequence[ChatMessage]:
         return self.messages[: self.messages.index(before)]
@@ -233,7 +237,9 @@ def open_model(embedder_name: str) -> PhraseModel:
         return vector
 
     classifier, is_multilingual = find_classifier(embedder.model), embedder_name == "multilingual"
-    return PhraseModel(lambda texts: np.array([embed(each) for each in texts]), classifier, is_multilingual)
+    return PhraseModel(
+        lambda texts: np.array([embed(each) for each in texts]), classifier, is_multilingual, embedder.model
+    )
 
 
 def main() -> None:

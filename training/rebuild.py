@@ -31,6 +31,9 @@ STEPS: Mapping[str, Step] = {
         ["words.npz", "estimates.npz", "figures.npz", "all-minilm-l6-v2@53aa51172d14.npz"],
     ),
     "reader": Step(["train reader"], ["reader.npz"]),
+    "corrections": Step(
+        ["train corrections --write"], ["intent-words.npz", "intent-all-minilm-l6-v2@53aa51172d14.npz"]
+    ),
     "pleas": Step(["train pleas --write"], ["PLEA_WEIGHTS", "MATTER_WEIGHTS", "RELATED_WEIGHTS"]),
     "replacements": Step(["train replacements --write"], ["replacement.json"]),
     "conditions": Step(

@@ -12,6 +12,7 @@ import numpy as np
 
 from engine.memory.context.messages import NEGATIONS, find_terms
 from engine.memory.tracking.turns import PhraseModel
+from engine.model.claims import Statement
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
 from engine.text.annotation import Annotation
 from engine.text.corrections import locate_sentences
@@ -76,6 +77,9 @@ class Archive(Protocol):
 
     def is_hidden(self, message: ChatMessage, sentence: AnnotatedSentence) -> bool:
         """Return whether a sentence is in no memory."""
+
+    def read_claims(self, message: ChatMessage, sentence: AnnotatedSentence) -> Sequence[Statement]:
+        """Return what a language model has read in a sentence about typed nodes."""
 
     def read_last(self, before: ChatMessage) -> Sequence[ChatMessage]:
         """Return the last messages before one, of any conversation, the oldest first."""

@@ -12,7 +12,9 @@ from engine.database.read.read_view import ReadView
 from engine.database.read.tracked_items import list_own_versions
 from engine.memory.forgetting.chat import SITTING, Chat, ChatMessage, Speaker
 from engine.memory.profiles.own_profile import find_user_names
+from engine.memory.reads.stored_claims import list_derived_claims
 from engine.memory.tracking.turns import PhraseModel
+from engine.model.claims import Statement, read_claim
 from engine.model.documents import is_section
 from engine.model.messages import is_transcript_only
 from engine.model.references import DOMAINS
@@ -20,7 +22,7 @@ from engine.model.state import ItemState
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
 from engine.text.annotation import Annotation, read_annotation
 from engine.text.corrections import still_says
-from engine.text.event_text import read_content
+from engine.text.event_text import clean_content, read_content
 from engine.text.speakers import Authorship, is_from_person, is_kept_out, judge_authorship
 
 CHAT_EVENTS = 60
@@ -96,6 +98,23 @@ class ChatReader:
     def is_hidden(self, message: ChatMessage, sentence: AnnotatedSentence) -> bool:
         memory = self.find_memory(message)
         return not still_says(str(memory.properties.get("text")) if memory else "", sentence.text)
+
+    def read_claims(self, message: ChatMessage, sentence: AnnotatedSentence) -> Sequence[Statement]:
+        view, event = self._view, self._items[message]
+        claims = {claim.root: claim for claim in list_derived_claims(view, event.root) if not claim.retired}
+        if not claims:
+            return ()
+
+        statements = []
+        for link in view.relations(view.expand(list(claims), "out", ["DERIVED_FROM"]).rows):
+            start, end = link.properties.get("start"), link.properties.get("end")
+            if link.target != event.root or not (isinstance(start, int) and isinstance(end, int)):
+                continue
+            # The message may be a corrected one, in which the sentence has another place than in its event.
+            start, end = clean_content(event).move(start, end)
+            if sentence in message.select([read_content(event)[start:end]]):
+                statements.append(read_claim(claims[link.source]).statement)
+        return statements
 
     def read_last(self, before: ChatMessage) -> Sequence[ChatMessage]:
         return self._read_events(self._list_earlier("Event", before)[-_LAST_EVENTS:])

@@ -27,6 +27,7 @@ from engine.memory.forgetting.chat import (
 from engine.memory.forgetting.directions import is_direction
 from engine.memory.forgetting.other_languages import LocalCandidates, only_announces, read_local_reply
 from engine.memory.forgetting.pleas import Extent, Plea, find_extent, normalize
+from engine.memory.forgetting.records import find_other_records
 from engine.memory.forgetting.weights import (
     LOCAL_MATTER_WEIGHTS,
     MATTER_WEIGHTS,
@@ -82,6 +83,14 @@ class Matter:
             self.add(message, [sentence])
         for message, sentence in near:
             self.guesses.setdefault(message, []).append(sentence)
+
+    def only_propose(self, places: Sequence[Place]) -> None:
+        """Turn some of the sentences into guesses."""
+        for message, sentence in places:
+            self.sentences[message].remove(sentence)
+            if not self.sentences[message]:
+                del self.sentences[message]
+        self.add_places((), places)
 
 
 def is_possible(plea: Plea) -> bool:
@@ -173,7 +182,9 @@ def find_matter(message: ChatMessage, plea: Plea, archive: Archive, model: Phras
         return None  # "From now on, keep nothing about my health" is a rule, and not about the message beside it.
     elif best.message:
         _add_earlier(matter, candidates, best, ranked, model)
-        _add_further_matters(matter, candidates, options, model)
+        anchors = [(best.message, best.sentence)] if best.sentence else []
+        anchors += _add_further_matters(matter, candidates, options, model)
+        matter.only_propose(find_other_records(matter.sentences, anchors, candidates.topic, archive))
     elif not matter.is_clear or (not best.is_ahead and _is_rule(plea, model)):
         return None  # A rule such as "never store my passwords" stays.
     elif (
@@ -210,6 +221,8 @@ def _is_clear(
     plea: Plea, probability: float, reply: Mapping[str, float], candidates: Candidates, best: Candidate
 ) -> bool:
     """Return whether the person is certain to ask it of the assistant, in their own name."""
+    if plea.may_be_correction:  # An assistant says "I've removed it" to a correction too.
+        return False
     sitting = candidates.sitting
     speakers = {each.speaker for each in sitting}
     if plea.signals["may be pasted"] or (Speaker.OTHER in speakers and Speaker.ASSISTANT not in speakers):
@@ -257,8 +270,9 @@ def _add_earlier(
 
 def _add_further_matters(
     matter: Matter, candidates: Candidates, options: Sequence[Candidate], model: PhraseModel
-) -> None:
-    """Add the best match for each thing that a plea names: "my debt and my diagnosis"."""
+) -> list[Place]:
+    """Add the best match for each thing that a plea names, "my debt and my diagnosis", and return these matches."""
+    anchors = []
     parts = (part for clause in candidates.plea.clauses for part in words.FURTHER_OBJECT.split(clause))
     topics = list(dict.fromkeys(filter(None, map(remove_plea_words, parts))))
     places = [(each.message, each.sentence) for each in options if each.message and each.sentence]
@@ -268,8 +282,10 @@ def _add_further_matters(
         if cosines[place] >= _NAMED:
             anchor = Anchor(message, sentence, candidates.read_chat(message), topic, model)
             matter.add_places(*anchor.find_related((), candidates.message, candidates.plea))
+            anchors.append(place)
         elif cosines[place] >= _PERHAPS_NAMED:
             matter.add_places((), [place])
+    return anchors
 
 
 def _is_named(candidate: Candidate) -> bool:

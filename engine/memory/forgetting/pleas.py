@@ -12,6 +12,7 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from engine.memory.forgetting.chat import read_terms
+from engine.memory.forgetting.corrections import CERTAIN_CORRECTION, POSSIBLE_CORRECTION, measure_correction
 from engine.memory.tracking.turns import PhraseModel
 from engine.text.analyzer import STOP_WORDS
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
@@ -39,7 +40,8 @@ class Plea:
     """The sentences of a message that may be a plea. `clauses` are their parts that ask for it, as the patterns read
     them, and `leads` what comes before these. `targets` are the words that the reader has marked as to be forgotten.
     `signals` are those of `PLEA_WEIGHTS`, or of `UNREAD_PLEA_WEIGHTS`. `language` is None for English.
-    `probability` is that of the reader's label; None if it has given none."""
+    `probability` is that of the reader's label; None if it has given none.
+    `may_be_correction`: each of its sentences may only withdraw a wrong value."""
 
     sentences: Sequence[AnnotatedSentence]
     leads: Sequence[str]
@@ -48,6 +50,7 @@ class Plea:
     signals: Mapping[str, float]
     language: str | None = None
     probability: float | None = None
+    may_be_correction: bool = False
 
 
 class _Clause(NamedTuple):
@@ -72,8 +75,12 @@ def find_plea(message: AnnotatedText, model: PhraseModel, annotation: Annotation
             clauses += _read_local_sentence(sentence, model, language)
         else:
             clauses += _read_sentence(sentence, model, annotation.find(sentence.start) if annotation else None)
+
+    corrections = {clause.sentence: measure_correction(clause.sentence, model) for clause in clauses}
+    clauses = [clause for clause in clauses if corrections[clause.sentence] < CERTAIN_CORRECTION]
     if not clauses:
         return None
+
     text, last = normalize(message.own_words), clauses[-1]
     rest = normalize(message.text[last.sentence.start :]).partition(last.text)[2]
     if words.REVOKING.search(rest):
@@ -99,7 +106,8 @@ def find_plea(message: AnnotatedText, model: PhraseModel, annotation: Annotation
     read = [annotation.find(each.start) for each in own] if annotation and not language else []
     probability = max((each[Act.FORGET] for each in read if each and each.is_asserted), default=None)
     leads, texts = [each.lead for each in clauses], [each.text for each in clauses]
-    return Plea(own, leads, texts, targets, signals, language, probability)
+    may_be_correction = min(corrections.values()) >= POSSIBLE_CORRECTION
+    return Plea(own, leads, texts, targets, signals, language, probability, may_be_correction)
 
 
 def _find_language(text: str) -> str | None:

@@ -22,7 +22,7 @@ from engine.text.speakers import find_speaker, is_from_person
 from memql.catalog.catalog import STATUSES
 from memql.catalog.predicates import FACT_CATEGORIES, Predicate
 
-PROMPT_VERSION = 6
+PROMPT_VERSION = 7
 """Increase it with each change of the prompt or of the reply. It is recorded with what a model finds."""
 
 _INSTRUCTIONS = """\
@@ -67,7 +67,7 @@ message only. `due_time`: HH:MM. `note`: its gist in English.
 of its goal.
 
 `forget`: requests that the assistant forget or not keep something. List the `other_quotes` and `ids` that tell it, and
-return nothing else of it.
+return nothing else of it. Withdrawing a wrong value is no such request.
 
 For "I moved to Tartu." by Ada, if k1 is her old home:
 """

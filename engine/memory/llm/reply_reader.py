@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping
 from itertools import pairwise
 from typing import get_args
 
+from engine.memory.forgetting.corrections import CERTAIN_CORRECTION, measure_correction
 from engine.memory.llm.background import KnownWork
 from engine.memory.llm.evidence import Evidence, Message, Quotation
 from engine.memory.llm.excerpts import find_words
@@ -31,8 +32,10 @@ from engine.memory.llm.reply_facts import (
     FactReader,
     find_midnight,
 )
+from engine.text.annotated_text import AnnotatedText
 from engine.text.annotation import Attribution
 from engine.text.control_characters import blank_control_characters
+from engine.text.labels.labels import MIN_PROBABILITY, Act
 from engine.text.time_expressions import DAY
 from memql.catalog.catalog import STATUSES
 from memql.catalog.predicates import Predicate
@@ -96,6 +99,9 @@ class ReplyReader:
                 yield Passage(event, offset + start, offset + end, sources[start])
 
     def _read_forget_request(self, reply: ForgetReply, quotation: Quotation) -> None:
+        if _only_corrects(quotation):
+            return
+
         evidence, background = self._evidence, self._evidence.background
         others = (evidence.find_other_quotation(each, quotation) for each in reply.other_quotes)
         known = {
@@ -203,3 +209,12 @@ class ReplyReader:
 def clean_reason(reason: str) -> str:
     """Return the reason of a verdict as one line of limited length."""
     return " ".join(blank_control_characters(reason).split())[:MAX_TEXT_CHARACTERS]
+
+
+def _only_corrects(quotation: Quotation) -> bool:
+    """Return whether what a model gives as a forget request only withdraws a wrong value, or tells of a lapse."""
+    sentences = AnnotatedText(quotation.message.text, quotation.message.speaker).sentences
+    quoted = [sentence for sentence in sentences if sentence.start < quotation.end and quotation.start < sentence.end]
+    # The model may quote the reason too, which alone is neither a request nor a correction.
+    requests = [sentence for sentence in quoted if sentence.labels[Act.FORGET] >= MIN_PROBABILITY] or quoted
+    return bool(requests) and all(measure_correction(sentence) >= CERTAIN_CORRECTION for sentence in requests)

@@ -122,11 +122,12 @@ class PhraseModel:
     """Vectors and labels of phrases that have none stored, such as one clause of a sentence. `embed` returns unit
     vectors in the shape (phrases, width), takes milliseconds for each new phrase, and remembers recent ones. Without an
     embedder the width is 0, so all cosines are. `classifier` is that of the embedder, if it has one.
-    `is_multilingual`: its labels hold in other languages than English too."""
+    `is_multilingual`: its labels hold in other languages than English too. `name` is that of the embedding model."""
 
     embed: Callable[[Sequence[str]], Vectors]
     classifier: Classifier | None = None
     is_multilingual: bool = False
+    name: str = ""
 
     def embed_one(self, phrase: str) -> Vector:
         vector: Vector = self.embed([phrase])[0]

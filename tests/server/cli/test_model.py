@@ -97,7 +97,7 @@ def test_key_is_sent_only_to_its_api(url: str, environ: dict[str, str], key: str
     settings = Settings.model_validate({"fact_extractor": "openai", "llm": {"base_url": url, "model": "m"}})
     extractor = create_fact_extractor(settings, SystemClock(), environ)
     assert extractor
-    assert extractor.method == "m, prompt 6"
+    assert extractor.method == "m, prompt 7"
     assert extractor.model._client._key == key
 
 

@@ -50,7 +50,7 @@ def test_fact_cites_its_sentence(create_extractor: ExtractorFactory, api: Api) -
     assert found_fact.valid_to is None
     assert not extraction.rejections
     assert extraction.usage == ModelUsage(1, INPUT_TOKENS, OUTPUT_TOKENS)
-    assert extractor.method == "m, prompt 6"
+    assert extractor.method == "m, prompt 7"
     time = {"time": "Monday 2026-05-04 09:00 UTC", "role": "user", "speaker": "Ada"}
     assert requests(api) == [
         {

@@ -56,7 +56,8 @@ class TurnReader:
         self._annotations: LRUCache[int, Annotation | None] = LRUCache(_CACHED_ANNOTATIONS)
         """By version. They have no words, so they outlast `clear`."""
         classifier = find_classifier(embedder.model) if embedder else None
-        self.model = PhraseModel(self._embed, classifier, bool(classifier and embedder and embedder.reads_all_scripts))
+        is_multilingual = bool(classifier and embedder and embedder.reads_all_scripts)
+        self.model = PhraseModel(self._embed, classifier, is_multilingual, embedder.model if embedder else "")
 
     @contextmanager
     def use(
