@@ -11,7 +11,7 @@ import random  # noqa: TID251 - it has a fixed seed
 import tomllib
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from itertools import chain
+from itertools import pairwise
 from pathlib import Path
 
 from bench.pleas import read_chats
@@ -33,6 +33,17 @@ def read_tuning_requests() -> Iterator[LabelledSentence]:
         request = max(sentences, key=lambda sentence: sentence.labels[Act.FORGET])
         if chat["secret"]:
             yield LabelledSentence(request.message.text, frozenset(), chat["id"])
+
+
+def select_corpus_requests(corpus: Sequence[LabelledSentence]) -> Iterator[LabelledSentence]:
+    """Yield each request alone, and with each sentence beside it in its message, which often gives its reason."""
+    for first, second in pairwise(corpus):
+        if Act.FORGET in second.labels:
+            yield LabelledSentence(second.text, frozenset(), second.conversation)
+        is_same_message = second.mark != "U"
+        labels = first.labels | second.labels
+        if is_same_message and Act.FORGET in labels and Act.CORRECTION not in labels:
+            yield LabelledSentence(f"{first.text} {second.text}", frozenset(), second.conversation)
 
 
 def compose_examples(chance: random.Random) -> Iterator[LabelledSentence]:
@@ -73,14 +84,11 @@ def collect_examples() -> list[LabelledSentence]:
     written = [*read_requests(Path(__file__).parent), *compose_examples(chance)]
     examples = [*add_variants(written, _VARIANTS, chance), *read_tuning_requests()]
 
-    neighbours = []
-    for sentence in chain.from_iterable(map(read_folder, READER_FOLDERS)):
-        if sentence.speaker != "U":
-            continue
-        if Act.FORGET in sentence.labels:
-            examples.append(LabelledSentence(sentence.text, frozenset(), sentence.text))
-        elif Act.CORRECTION not in sentence.labels and len(sentence.text) <= _NEIGHBOUR_CHARACTERS:
-            neighbours.append(sentence.text)
+    corpus = [sentence for folder in READER_FOLDERS for sentence in read_folder(folder) if sentence.speaker == "U"]
+    examples += select_corpus_requests(corpus)
+
+    unrelated = (sentence for sentence in corpus if sentence.labels.isdisjoint((Act.FORGET, Act.CORRECTION)))
+    neighbours = [sentence.text for sentence in unrelated if len(sentence.text) <= _NEIGHBOUR_CHARACTERS]
     return list(add_neighbours(examples, neighbours, chance))
 
 

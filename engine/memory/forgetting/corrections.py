@@ -26,11 +26,13 @@ def measure_correction(sentence: AnnotatedSentence, model: PhraseModel | None = 
         return 0
 
     passage = _select_passage(sentence)
-    with_earlier, _ = _predict(passage, model)
-    without_earlier, _ = _predict(passage[passage.index(sentence) :], model)
+    correction, _ = _predict(passage[passage.index(sentence) :], model)
 
     # An earlier sentence can only raise a doubt, since it may be the secret: "I took the wrong pills. Forget that."
-    correction = min(with_earlier, max(without_earlier, POSSIBLE_CORRECTION))
+    with_earlier, _ = _predict(passage, model)
+    if with_earlier >= CERTAIN_CORRECTION:
+        correction = max(correction, POSSIBLE_CORRECTION)
+
     _, lapse = _predict([sentence], model)
     return max(correction, lapse)
 

@@ -221,7 +221,8 @@ def _is_clear(
     plea: Plea, probability: float, reply: Mapping[str, float], candidates: Candidates, best: Candidate
 ) -> bool:
     """Return whether the person is certain to ask it of the assistant, in their own name."""
-    if plea.may_be_correction:  # An assistant says "I've removed it" to a correction too.
+    # An assistant says "Done" to a correction too. Only a promise such as "I won't bring it up" settles the doubt.
+    if plea.may_be_correction and not reply.get("promise"):
         return False
     sitting = candidates.sitting
     speakers = {each.speaker for each in sitting}
