@@ -82,6 +82,8 @@ NO_ENGLISH_READING = (
     "engine.text.headings._MARKUP",
     "engine.text.link_targets._CONFLUENCE_FILE_ID",
     "engine.text.link_targets._CONFLUENCE_URL_ID",
+    "engine.text.section_markup._MARKUP",
+    "engine.text.section_prose._MARKUP",
     # Error messages of stores and APIs, and Cypher.
     "engine.database.backup.store_errors",
     "engine.openai_api.service_errors",

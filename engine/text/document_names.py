@@ -15,6 +15,7 @@ _SHADOW = EntityRef("", key="")
 """Stands for a name that has no entity yet."""
 _LINK_TARGET = re.compile(r"(?<=\])\([^()\s]{1,2000}\)|^ {0,3}\[[^\]\n]{1,300}\]:[ \t]*\S+[ \t]*$", re.MULTILINE)
 _FENCED_CODE = re.compile(r"^[ \t]*```.*?^[ \t]*```", re.DOTALL | re.MULTILINE)
+_BLOCK_END = re.compile(r"\n(?=[ \t]*(?:[\n|]|[-+*] |\d+[.)] ))")
 _OPENING = re.compile(r"(?:\A|[.!?…:;|>\[]|\n\s*\n|(?:\A|\n)\s*(?:[-+*•]|\d+[.)]))[\s\"“«(*_`#]*\Z")
 _WORD_BEFORE, _WORD_AFTER = re.compile(r"(\w+)[ -]\Z"), re.compile(r"[ -](\w+)")
 _CONTEXT_CHARACTERS = 40
@@ -28,7 +29,7 @@ def find_document_names(
     A part of a longer name, known or among the `new_names`, counts only if it has several words and ends that name:
     "Emperor Joseph II" names Joseph II, but "New York Times" doesn't name New York.
     """
-    prose = blank_addresses(_FENCED_CODE.sub(lambda code: "|" * len(code[0]), text))
+    prose = _blank_code_and_addresses(text)
     shadows = Lexicon()
     for name in new_names:
         shadows.add(name, _SHADOW)
@@ -43,6 +44,15 @@ def find_document_names(
                 yield first, end, inner
 
 
+def split_blocks(text: str) -> list[str]:
+    """Return the paragraphs, items and rows of a text, without code and addresses. No name spans two of them."""
+    return _BLOCK_END.split(_blank_code_and_addresses(text))
+
+
+def _blank_code_and_addresses(text: str) -> str:
+    return blank_addresses(_FENCED_CODE.sub(lambda code: "|" * len(code[0]), text))
+
+
 def blank_addresses(text: str) -> str:
     """Return the text without URLs and the targets of links. Nothing else moves."""
     return blank_urls(blank_link_targets(text))
@@ -50,7 +60,7 @@ def blank_addresses(text: str) -> str:
 
 def blank_link_targets(text: str) -> str:
     """Return the text without the targets of links, which a reader doesn't see. Nothing else moves."""
-    return _LINK_TARGET.sub(lambda match: "|" * len(match[0]), text)
+    return _LINK_TARGET.sub(lambda match: "|" * len(match[0]), text) if "]" in text else text
 
 
 def is_sentence_opening(text: str, start: int) -> bool:

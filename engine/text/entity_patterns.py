@@ -111,22 +111,25 @@ def find_marked_names(text: str) -> tuple[list[EntityMention], str]:
     of code."""
     mentions: list[EntityMention] = []
     rest = _CODE.sub(_blank_out, blank_markup(text))
-    for match in _URL.finditer(rest):
-        mentions.append(EntityMention(_clean_url(match[0]), "url", match.start()))
-    rest = _URL.sub(_blank_out, rest)
-    for match in _EMAIL.finditer(rest):
-        mentions.append(EntityMention(match[0].lower(), "email", match.start()))
-    rest = _EMAIL.sub(_blank_out, rest)
-    for match in _HANDLE.finditer(rest):
-        mentions.append(EntityMention(match[1], "person", match.start()))
-    rest = _HANDLE.sub(_blank_out, rest)
-    for match in _TICKET.finditer(rest):
-        mentions.append(EntityMention(match[0], None if match[1] in _STANDARDS else "ticket", match.start()))
-    for match in (*_QUOTED_TITLE.finditer(rest), *OWNED_TITLE.finditer(rest)):
+
+    # A sign is much quicker to look for than a pattern, and most texts have none of them.
+    if "://" in rest:
+        mentions += (EntityMention(_clean_url(match[0]), "url", match.start()) for match in _URL.finditer(rest))
+        rest = _URL.sub(_blank_out, rest)
+    if "@" in rest:
+        mentions += (EntityMention(match[0].lower(), "email", match.start()) for match in _EMAIL.finditer(rest))
+        rest = _EMAIL.sub(_blank_out, rest)
+        mentions += (EntityMention(match[1], "person", match.start()) for match in _HANDLE.finditer(rest))
+        rest = _HANDLE.sub(_blank_out, rest)
+
+    tickets = list(_TICKET.finditer(rest)) if "-" in rest else []
+    mentions += (EntityMention(it[0], None if it[1] in _STANDARDS else "ticket", it.start()) for it in tickets)
+    owned_titles = OWNED_TITLE.finditer(rest) if "'s" in rest or "’s" in rest else ()
+    for match in (*_QUOTED_TITLE.finditer(rest), *owned_titles):
         if match.re.pattern == OWNED_TITLE.pattern or is_title(match[1]):
             mentions.append(EntityMention(" ".join(match[1].rstrip(".,").split()), "work", match.start(1)))
             rest = rest[: match.start(1)] + "|" * len(match[1]) + rest[match.end(1) :]
-    return mentions, _TICKET.sub(_blank_out, rest)
+    return mentions, _TICKET.sub(_blank_out, rest) if tickets else rest
 
 
 def find_urls(text: str) -> Iterator[tuple[int, str]]:
@@ -136,7 +139,7 @@ def find_urls(text: str) -> Iterator[tuple[int, str]]:
 
 def blank_urls(text: str) -> str:
     """Return the text with "|" in place of its URLs."""
-    return _URL.sub(_blank_out, text)
+    return _URL.sub(_blank_out, text) if "://" in text else text
 
 
 def is_title(text: str) -> bool:
@@ -160,7 +163,7 @@ def _clean_url(url: str) -> str:
 
 
 def _trim_url(url: str) -> str:
-    url = url.partition("](")[0] if "[" not in url else url  # It is the text of a link.
+    url = url.partition("]")[0] if "[" not in url else url  # It is the text of a link.
     return (url if "(" in url else url.partition(")")[0]).rstrip(".,;:!?*")
 
 

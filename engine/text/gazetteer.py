@@ -6,6 +6,7 @@ those of typed nodes (`engine.text.names`), but never shortened or corrected: a 
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import zip_longest
 from typing import NamedTuple
 
 from engine.model.references import ItemReference
@@ -206,11 +207,23 @@ class Lexicon:
 
     def find_at(self, text: NamingText, first: int) -> Sequence[_Occurrence]:
         """Return the names that a text has from the word with an index on."""
+        surfaces = self.list_surfaces(text, first)
+        return [occurrence for surface in surfaces if (occurrence := surface.locate(text, first))]
+
+    def list_starts(self, text: NamingText) -> list[int]:
+        """Return the indexes of the words with which a name may begin."""
+        return [
+            index
+            for index, (key, following) in enumerate(zip_longest(text.keys, text.keys[1:]))
+            if (by_second_word := self._by_word.get(key)) and (None in by_second_word or following in by_second_word)
+        ]
+
+    def list_surfaces(self, text: NamingText, first: int) -> Sequence[_SurfaceForm]:
+        """Return the names that begin like the text at the word with an index."""
         if (by_second_word := self._by_word.get(text.keys[first])) is None:
             return ()
         longer = by_second_word.get(text.keys[first + 1], ()) if first + 1 < len(text.keys) else ()
-        surfaces = (*by_second_word.get(None, ()), *longer)
-        return [occurrence for surface in surfaces if (occurrence := surface.locate(text, first))]
+        return (*by_second_word.get(None, ()), *longer)
 
 
 def _list_keys(name: str) -> list[str]:
@@ -238,8 +251,13 @@ def find_entities(
         return
     naming = NamingText(text)
     outer = None
-    for first in range(len(naming.words)):
-        occurrences = [occurrence for lexicon in filled for occurrence in lexicon.find_at(naming, first)]
+    for first in sorted({first for lexicon in filled for first in lexicon.list_starts(naming)}):
+        # An entity of the organization is in the lexicon of its owner too.
+        surfaces: dict[object, _SurfaceForm] = {}
+        for surface in (surface for lexicon in filled for surface in lexicon.list_surfaces(naming, first)):
+            surfaces.setdefault((surface.name, surface.entity.identity), surface)
+
+        occurrences = [occurrence for surface in surfaces.values() if (occurrence := surface.locate(naming, first))]
         occurrences.sort(key=lambda occurrence: (-occurrence.end, not occurrence.is_literal))
         for occurrence in occurrences:
             is_covered = outer is not None and _covers(outer, occurrence)

@@ -29,9 +29,13 @@ _MARKUP = re.compile(
     r"|\]\([^\s()]{0,2000}(?:\([^\s()]{0,200}\)[^\s()]{0,200})?(?: \"[^\"\n]{0,300}\")?\)"  # The target of a link.
     r"|!?\[(?=(?:\\.|[^\]\\\n]){0,500}\]\()"
     r"|^[ \t]*\|?(?:[ \t]*:?-{3,}:?[ \t]*\|?)+[ \t]*$"  # A rule, or the one below the header of a table.
+    r"|^[ \t]*(?:[-*+]|\d{1,3}\.)(?= )"  # The mark of an item.
+    r"|https?://[^\s<>\"\])]{1,2000}"
     r"|\\(?=[!-/:-@\[-`{-~])|\*\*|`",
     re.DOTALL | re.MULTILINE,
 )
+_LONG_IDENTIFIER = re.compile(r"(?<![!-~])(?=[!-~]{0,60}[_/\d])([!-~]{24})[!-~]+")
+"""A path or a key, of which each few characters are a token. Its beginning is kept."""
 _SPACES = re.compile(r"[ \t]{2,}")
 _WORD = re.compile(r"\w")
 
@@ -59,7 +63,8 @@ def split_section(text: str, max_tokens: int, count_tokens: TokenCounter) -> lis
 def _leave_out_markup(text: str) -> str:
     for pattern in (_FENCED_CODE, _LINK_LIST, _MARKUP):
         text = pattern.sub(lambda match: _GAP * len(match[0]), text)
-    return _shorten_tables(_leave_out_listings(_shorten_header(text)))
+    text = _leave_out_listings(_shorten_header(text))
+    return _shorten_tables(_LONG_IDENTIFIER.sub(lambda match: match[1].ljust(len(match[0]), _GAP), text))
 
 
 def _shorten_header(text: str) -> str:

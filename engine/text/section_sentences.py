@@ -13,6 +13,7 @@ from engine.text.document_names import blank_addresses
 from engine.text.english.grammar import DETERMINER, HE_OR_SHE, SECOND_PERSON
 from engine.text.gazetteer import Lexicon
 from engine.text.names.features import Dictionary
+from engine.text.names.usage import is_frequent
 from engine.text.parsing.names import GIVEN_NAMES
 from engine.text.parsing.paragraphs import split_paragraphs
 from engine.text.passages import Span
@@ -27,11 +28,24 @@ _FIGURE = re.compile(r"[ $€£]\d")
 _MIN_STATEMENT_WORDS = 3
 _SUBJECT_WORDS, _MANUAL_SUBJECT_WORDS = 6, 2
 """Words at the start of a sentence among which its subject is."""
+_MIN_MANUAL_SECTIONS, _MANUAL_SHARE = 3, 1 / 3
 _MAX_SHORT_WORDS = 12
 """Words of a statement that is parsed for a figure, or in a manual for known names. Longer ones give few facts."""
 
 
-def find_parsed_sentences(text: str, lexicons: Sequence[Lexicon], dictionary: Dictionary) -> list[Span]:
+def is_manual(sections: Sequence[str]) -> bool:
+    """Return whether so many sections of a document give directions that the others are a part of a manual too."""
+    count = sum(map(_gives_directions, sections))
+    return count >= max(_MIN_MANUAL_SECTIONS, _MANUAL_SHARE * len(sections))
+
+
+def _gives_directions(text: str) -> bool:
+    return "`" in text or SECOND_PERSON.search(text) is not None
+
+
+def find_parsed_sentences(
+    text: str, lexicons: Sequence[Lexicon], dictionary: Dictionary, *, is_in_manual: bool = False
+) -> list[Span]:
     """Return the runs of sentences to parse. The `lexicons` have the names that are known.
 
     >>> from engine.text.gazetteer import EntityRef
@@ -42,8 +56,9 @@ def find_parsed_sentences(text: str, lexicons: Sequence[Lexicon], dictionary: Di
     ['You may ask Okafor. Aurora replaces Lumo.']
     """
     visible = blank_addresses(text)
-    is_manual = "`" in text or SECOND_PERSON.search(text) is not None
-    needs_parse = _SentenceTest(lexicons, dictionary, is_manual=is_manual)
+    needs_parse = _SentenceTest(
+        lexicons, dictionary, is_manual=is_in_manual or _gives_directions(text), finds_facts=not is_in_manual
+    )
 
     runs = []
     for start, paragraph in split_paragraphs(text):
@@ -67,12 +82,16 @@ def _read(text: str, span: Span) -> str:
 
 class _SentenceTest:
     """Decides whether a sentence of one section is parsed. In a manual, which has code or addresses its reader, most
-    capitals are those of settings and titles, so it takes more there."""
+    capitals are those of settings and titles, so it takes more there. Unless it `finds_facts`, only new names and
+    people count."""
 
-    def __init__(self, lexicons: Sequence[Lexicon], dictionary: Dictionary, *, is_manual: bool) -> None:
+    def __init__(
+        self, lexicons: Sequence[Lexicon], dictionary: Dictionary, *, is_manual: bool, finds_facts: bool
+    ) -> None:
         self._lexicons = lexicons
         self._dictionary = dictionary
         self._is_manual = is_manual
+        self._finds_facts = finds_facts
 
     def __call__(self, sentence: str) -> bool:
         plain = _CODE.sub("_", sentence)
@@ -82,7 +101,7 @@ class _SentenceTest:
             return False
 
         first_word = opening[0].lower()
-        is_opening_word = first_word in STOP_WORDS
+        is_opening_word = first_word in STOP_WORDS or (self._is_manual and self._is_particle(first_word))
         is_command = not is_opening_word and self._dictionary(first_word) and not _may_be_subject(plain, opening)
         if is_command or is_opening_word:  # Any first word has a capital.
             plain = plain[: opening.start()] + first_word + plain[opening.end() :]
@@ -97,12 +116,16 @@ class _SentenceTest:
         if is_direction or "`" in sentence or len(words) < _MIN_STATEMENT_WORDS:
             return False
 
-        is_short = len(words) <= _MAX_SHORT_WORDS
+        is_short = self._finds_facts and len(words) <= _MAX_SHORT_WORDS
         if HE_OR_SHE.search(plain) or (is_short and _FIGURE.search(plain)):  # "The fee is 5 euros."
             return True
         if self._is_manual:
             return is_short and len(names) > 1 and names[0][0] < _MANUAL_SUBJECT_WORDS
         return bool(names) and names[0][0] < _SUBJECT_WORDS
+
+    def _is_particle(self, word: str) -> bool:
+        """Return whether a word is frequent, and yet not in the dictionary, which lacks adverbs and conjunctions."""
+        return is_frequent(word) and word not in GIVEN_NAMES and not self._dictionary(word)
 
     def _may_be_new(self, words: Sequence[str]) -> bool:
         if any(lexicon.get(" ".join(words)) for lexicon in self._lexicons):

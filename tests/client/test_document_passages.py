@@ -18,7 +18,8 @@ def put(memql_db):
 def test_the_sentence_of_a_long_section_that_answers_fits_a_small_budget(ann, put):
     put("Rules", f"{FILLER} A broken glaze bucket costs twelve euros. {FILLER}")
     text = ann.context("What does a broken glaze bucket cost?", max_tokens=60).text
-    assert "\n[1] …A broken glaze bucket costs twelve euros." in text
+    assert "A broken glaze bucket costs twelve euros." in text
+    assert text.count("workshop") <= 1  # A neighbour takes the room that is left.
 
 
 def test_a_question_comes_with_its_answer_from_the_next_section(ann, put):

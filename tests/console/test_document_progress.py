@@ -28,7 +28,6 @@ def test_progress_is_shown_until_the_work_is_done(browser: Browser, tmp_path) ->
                 expect(main).to_contain_text("Less than a minute is left.")
                 expect(main).to_contain_text("Vectors0 of 2 sections")
                 assert find_violations(page) == []
-                page.screenshot(path="/tmp/bg/shot.png")
 
                 may_respond.set()
                 expect(main.get_by_role("progressbar")).to_have_count(0, timeout=MAX_SECONDS * 1000)

@@ -6,7 +6,8 @@ import pytest
 
 from engine.database.query.queries import run
 from engine.database.read.read_options import ReadOptions
-from engine.memory.lifecycle.documents import deferred, section_vectors
+from engine.memory.lifecycle import deferred_sections
+from engine.memory.lifecycle.documents import section_vectors
 from engine.model.commands import EraseItem, Principal
 from engine.model.document_commands import PutDocument, SectionInput
 from engine.runtime.refusals import unwrap
@@ -37,7 +38,7 @@ class HeldEmbedder(HashEmbedder):
 
 @pytest.fixture
 def world(tmp_path, monkeypatch):
-    monkeypatch.setattr(deferred, "QUIET_SECONDS", 0.0)
+    monkeypatch.setattr(deferred_sections, "QUIET_SECONDS", 0.0)
     monkeypatch.setattr(section_vectors, "_API_SECTIONS", 2)
     new_world = World(tmp_path, HeldEmbedder())
     yield new_world

@@ -261,7 +261,7 @@ def test_turns_of_a_chat_update_insights_only_if_they_tell_a_fact(tmp_path: Path
     talk, updates = Talk(tmp_path, theme_quiet_ms=3_600_000), []
     tenant, update_quickly = talk.world.tenant, InsightUpdater.update_quickly
     monkeypatch.setattr(InsightUpdater, "update_quickly", lambda *it: updates.append(it[1]) or update_quickly(*it))
-    worker = InsightWorker(tenant, None)
+    worker = InsightWorker(tenant, None, set)
 
     def take_turn(line: str, day: int) -> int:
         position = tenant.position

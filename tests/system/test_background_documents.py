@@ -10,7 +10,7 @@ from tests.harness.waiting import MAX_SECONDS, wait_until
 
 __all__ = ["api"]
 
-PUT = """mutation ($sections: [SectionInput!]) {
+PUT = """mutation ($sections: [DocumentSectionInput!]) {
     putDocument(input: {key: "parts", title: "Parts", sections: $sections, domain: ORGANIZATION, background: true}) {
         ... on Receipt { position }
     }

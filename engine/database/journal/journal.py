@@ -35,7 +35,7 @@ older release reads only the last records when it opens a journal, so the file i
 MAX_FILE_VERSION = 11
 """That schema and `relation_blocks`, once it holds a record of version 10. Versions 6 to 9 need 7 to 10."""
 REFERENCES_FILE_VERSION = 11
-"""The version of a file in which the contents of sections refer to each other."""
+"""The version of a file in which the contents of sections refer to each other, and added vectors are packed."""
 _FILE_VERSIONS = {
     b'{"v":5,': PACKED_FILE_VERSION,
     b'{"v":6,': 7,
@@ -222,7 +222,7 @@ class Journal:
 
     def replace_frames(self, stored_record: StoredRecord) -> None:
         """Replace the frames of a record after an erasure. Header and hash stay the same."""
-        row = pack_record(stored_record)
+        row = pack_record(stored_record, packs_added_vectors=_read_file_version(self.db) >= REFERENCES_FILE_VERSION)
         position, _, header, frames, _ = row
         self.db.execute("UPDATE records SET header = ?, frames = ? WHERE position = ?", (header, frames, position))
         raise_file_version(self.db, _find_file_version(row))
@@ -331,7 +331,8 @@ def require_intact(entry: T | RecordDamage) -> T:
 
 def insert_records(db: sqlite3.Connection, records: Sequence[StoredRecord]) -> None:
     """Insert records into the open transaction."""
-    rows = list(map(pack_record, records))
+    packs_added_vectors = _read_file_version(db) >= REFERENCES_FILE_VERSION
+    rows = [pack_record(record, packs_added_vectors=packs_added_vectors) for record in records]
     db.executemany("INSERT INTO records VALUES (?, ?, ?, ?, ?)", rows)
     raise_file_version(db, max(map(_find_file_version, rows), default=0))
 
@@ -345,8 +346,13 @@ def _find_file_version(row: RecordRow) -> int:
 
 def raise_file_version(db: sqlite3.Connection, version: int) -> None:
     """Give the file at least this version, in the open transaction."""
-    if version and db.execute("PRAGMA user_version").fetchone()[0] < version:
+    if version and _read_file_version(db) < version:
         db.execute(f"PRAGMA user_version = {version}")
+
+
+def _read_file_version(db: sqlite3.Connection) -> int:
+    version: int = db.execute("PRAGMA user_version").fetchone()[0]
+    return version
 
 
 def connect(path: Path) -> sqlite3.Connection:

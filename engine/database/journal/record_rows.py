@@ -26,7 +26,8 @@ RecordRow: TypeAlias = tuple[int, int, bytes, bytes, bytes]
 RECORD_COLUMNS = "position, at, header, frames, hash"
 
 _SEARCHED_EVENTS = (b'"t":"erased', b'"t":"loss"', b'"t":"state"')
-"""SQL searches headers for these events and their fields, so their records are not packed. They are few and small."""
+"""SQL searches headers for these events and their fields, so these headers are not packed. They are few and small."""
+_ADDED_VECTOR = b'{"t":"vector",'
 _FIRST_COMPRESSED_FIELD, _DIGESTS, _END = b',"ids":[', b',"digests":"', b'"}'
 _DICTIONARY = (
     b'{"t":"retired","by":{"t":"unrelated",{"t":"curated",{"t":"vector","valid_to":"organization""Insight""Task"'
@@ -50,9 +51,15 @@ MAX_CHAINED_FRAMES = 32
 """After so many frames that each refer to the one before, one is whole. Damage to one can't cost more of them."""
 
 
-def pack_record(record: StoredRecord) -> RecordRow:
+def pack_record(record: StoredRecord, *, packs_added_vectors: bool = False) -> RecordRow:
+    """Return the row for a record. One that adds vectors to earlier items has a searched header. Its frames are packed
+    only with `packs_added_vectors`, since files before version 11 can't have that."""
     header = _pack_header(record.header)
-    frames = _pack_sections(_pack_frames(record.frames)) if is_packed(header) else record.frames
+    frames = record.frames
+    if is_packed(header):
+        frames = _pack_sections(_pack_frames(frames))
+    elif packs_added_vectors and _ADDED_VECTOR in header:
+        frames = _pack_frames(frames)
     return record.position, record.recorded_at, header, frames, record.hash
 
 
@@ -62,6 +69,8 @@ def unpack_record(row: Sequence[Any]) -> StoredRecord:
     if isinstance(header, bytes) and is_packed(header):
         header = _unpack_header(header)
         frames = _convert_frames(_unpack_sections(frames), _unpack_content) if isinstance(frames, bytes) else frames
+    elif isinstance(header, bytes) and isinstance(frames, bytes) and _ADDED_VECTOR in header:
+        frames = _convert_frames(frames, _unpack_content)
     return StoredRecord(position, recorded_at, header, frames, hash_)
 
 

@@ -18,7 +18,6 @@ from engine.database.projections.vectors.projection import SENTENCES
 from engine.database.read.edited_messages import rank_memories
 from engine.database.read.read_view import ReadView
 from engine.database.search.duplicates import read_events
-from engine.memory.context.documents.markup import find_markup, is_markdown, remove_link_targets
 from engine.memory.context.stored_analyses import StoredAnalyses
 from engine.model.documents import (
     format_header,
@@ -40,6 +39,7 @@ from engine.text.labels.labels import LABELS, MIN_SMALL_TALK, Act, Ask, Label, L
 from engine.text.noise_filter import UNINFORMATIVE_WORDS, detect_noise
 from engine.text.passages import Span
 from engine.text.roles import read_role
+from engine.text.section_markup import find_markup, is_markdown, remove_link_targets
 from engine.text.speaker_labels import label_speaker
 from memql.text.cleaning import CleanText, clean_markup, clean_message
 

@@ -5,8 +5,8 @@ from collections.abc import Iterator
 from itertools import islice, takewhile
 
 from engine.memory.context.corpus import Corpus
-from engine.memory.context.documents.tables import complete_row
 from engine.memory.context.messages import NEGATIONS, Message, Sentence
+from engine.memory.context.table_rows import complete_row
 from engine.text.english import cues
 from engine.text.labels.labels import Act
 from engine.text.measures import count_names

@@ -20,7 +20,6 @@ from datetime import UTC, tzinfo
 from itertools import count, groupby
 from typing import NamedTuple
 
-from engine.memory.context.documents.markup import remove_link_targets
 from engine.memory.context.messages import Message, Sentence
 from engine.memory.profiles.profile import Profile, ProfileLine, Quotation
 from engine.memory.profiles.sections import Section
@@ -34,6 +33,7 @@ from engine.text.control_characters import remove_control_characters
 from engine.text.english import cues
 from engine.text.event_attachments import read_attached_kinds
 from engine.text.headings import clean_heading
+from engine.text.section_markup import remove_link_targets
 from engine.text.speaker_labels import begins_with_label, label_speaker, quote_name
 from memql.catalog.access_rules import is_team_owner, to_team_name
 from memql.text.cleaning import clean_text

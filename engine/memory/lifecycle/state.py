@@ -12,7 +12,7 @@ from engine.database.journal.provenance import read_creations
 from engine.database.projections.columns.visibility import Numbers, Scope
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.backlog import Backlog, read_first_batch
-from engine.memory.lifecycle.documents.deferred import DeferredSections
+from engine.memory.lifecycle.deferred_sections import DeferredSections
 from engine.model.commands import CONSOLIDATION_ID
 from engine.model.messages import is_transcript_only
 from engine.model.state import ItemState
@@ -107,6 +107,8 @@ class ConsolidationState:
     def find_committed(self, view: ReadView, remembered: Sequence[ItemState]) -> set[str]:
         """Return the ids of those among the `remembered` events whose memory consolidation wrote, in a batch that was
         interrupted before its progress was recorded. Their entities and facts exist too."""
+        are_put = view.scope.columns.are_put_sections(np.array([event.dense for event in remembered], np.int64))
+        remembered = [event for event, is_put in zip(remembered, are_put, strict=True) if not is_put]
         roots = [view.index.memory_root(event) for event in remembered]
         creations = read_creations(view.index.db, list(view.index.items(roots).values())) if roots else {}
         return {

@@ -35,11 +35,15 @@ def split_words(text: str) -> list[Word]:
     """Return the words of a composed text."""
     folded = fold(text)
     offsets = folded.offsets
+    keys: dict[str, str] = {}
     words = []
     for match in _WORD.finditer(folded.text):
         letters, signs, possessive = match.groups("")
         word = letters + signs or CONJUNCTION
-        words.append(Word(offsets[match.start()], offsets[match.end()], word, create_word_key(word), bool(possessive)))
+        key = keys.get(word) or keys.setdefault(word, create_word_key(word))
+        start, end = match.span()
+        # This runs for each word of a manual, and the constructor of a named tuple would take a quarter of its time.
+        words.append(tuple.__new__(Word, (offsets[start], offsets[end], word, key, bool(possessive))))
     return words
 
 

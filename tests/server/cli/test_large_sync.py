@@ -118,7 +118,7 @@ def test_only_new_text_makes_a_sync_large(server, tenant, tmp_path, monkeypatch)
 
 
 def test_long_page_is_deferred_by_the_server(server, tenant, tmp_path, may_embed):
-    write_pages(tmp_path, 1, "It boils water. " * 400)
+    write_pages(tmp_path, 1, " ".join(f"It boils {number} cups." for number in range(400)))
     may_embed.clear()
     try:
         assert "to follow in the background: vectors of" in sync(server, tenant, tmp_path).stderr

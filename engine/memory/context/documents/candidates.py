@@ -25,9 +25,9 @@ from engine.memory.context.candidates import (
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.documents.chains import find_rises, list_targets
 from engine.memory.context.documents.sentences import find_near_copies, is_lead_in, is_link_list, remove_copies
-from engine.memory.context.documents.tables import complete_row, find_row
 from engine.memory.context.messages import Message, Sentence, find_phrases
 from engine.memory.context.request import Request
+from engine.memory.context.table_rows import complete_row, find_row
 from engine.model.state import ItemState
 
 _OVERSAMPLING = 3

@@ -15,8 +15,8 @@ from engine.database.search.weights import SPREAD_WEIGHTS
 from engine.memory.context.candidates import Candidate
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.documents.sentences import select_content
-from engine.memory.context.documents.tables import ends_row
 from engine.memory.context.messages import Message, Sentence
+from engine.memory.context.table_rows import ends_row
 from engine.model.documents import read_headings, read_metadata
 
 _MIN_ORIGIN_SHARE = 0.01

@@ -6,23 +6,25 @@ document, so the text index is searched for the earlier sections that have it.
 
 import re
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Sequence, Set
+from collections.abc import Callable, Iterable, Iterator, Sequence, Set
 from dataclasses import replace
 from functools import partial
+from itertools import islice
 
 import numpy as np
 
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import Batch, StepContext
 from engine.memory.lifecycle.documents.relations import plan_relations, write_commands, write_mentions
-from engine.memory.lifecycle.entities.entity_names import read_plain_text
 from engine.memory.lifecycle.planning.entity_linker import BatchNames, EntityLinker
 from engine.memory.lifecycle.store_reads import read_when_ready, wait_for_texts
 from engine.model.commands import Command
 from engine.model.documents import is_section, is_versioned, read_body
 from engine.model.state import ItemState
 from engine.runtime.turns import InTurns
-from engine.text.document_names import find_document_names
+from engine.text.analyzer import compose
+from engine.text.control_characters import remove_control_characters
+from engine.text.document_names import find_document_names, split_blocks
 from engine.text.entity_patterns import EntityMention
 from engine.text.gazetteer import ORGANIZATION, Lexicon, fold_for_lookup, to_entity_ref
 
@@ -30,6 +32,7 @@ MAX_EARLIER_TEXTS = 2_000
 """Hits of the text index among which the earlier sections with a new name are searched. Each section is two."""
 _SECTIONS_PER_TURN, _NAMES_PER_TURN = 64, 64
 _VARYING = re.compile(r"[\W_seiy]+")
+_VARYING_BYTES = bytes(code for code in range(128) if _VARYING.match(chr(code)))
 
 
 def link_mentions(context: StepContext, batch: Batch) -> InTurns[None]:
@@ -64,19 +67,29 @@ def link_earlier_sections(context: StepContext, entities: Sequence[ItemState], p
         yield
         with context.read_view() as view:
             sections = filter(is_section, view.items(versions[start : start + _SECTIONS_PER_TURN]))
-            naming = [it for it in sections if _has_name(context, read_plain_text(it), names, spellings)]
-        _link_sections(context, [(each, None) for each in naming])
+            likely = [it for it in sections if _has_spelling(str(it.properties["content"]), spellings)]
+        _link_sections(context, [(each, None) for each in likely], partial(_select_blocks, context, names, spellings))
 
 
-def _has_name(context: StepContext, text: str, names: Lexicon, spellings: Set[str]) -> bool:
-    """Most sections that have the words of a name don't have them in a row, which is much quicker to tell."""
+def _select_blocks(context: StepContext, names: Lexicon, spellings: Set[str], text: str) -> str:
+    """Return the paragraphs, items and rows of a section that have one of the names. The others are linked already."""
+    likely = (
+        block for block in split_blocks(compose(remove_control_characters(text))) if _has_spelling(block, spellings)
+    )
+    return "\n\n".join(block for block in likely if any(find_document_names(block, [names], context.dictionary)))
+
+
+def _has_spelling(text: str, spellings: Set[str]) -> bool:
+    """Most texts that have the words of a name don't have them in a row, which is much quicker to tell."""
     letters = _join_letters(text)
-    return any(each in letters for each in spellings) and any(find_document_names(text, [names], context.dictionary))
+    return any(spelling in letters for spelling in spellings)
 
 
 def _join_letters(text: str) -> str:
     """Return the letters and digits of a text in one case, without those that a plural or a possessive may change."""
-    return _VARYING.sub("", text.lower() if text.isascii() else fold_for_lookup(text))
+    if text.isascii():
+        return text.encode().lower().translate(None, _VARYING_BYTES).decode()
+    return _VARYING.sub("", fold_for_lookup(text))
 
 
 def _search_events(context: StepContext, entities: Sequence[ItemState], position: int, view: ReadView) -> set[int]:
@@ -96,8 +109,13 @@ def _search_events(context: StepContext, entities: Sequence[ItemState], position
     return events
 
 
-def _link_sections(context: StepContext, sections: Sequence[tuple[ItemState, Sequence[EntityMention] | None]]) -> None:
-    """Write the missing relations of sections, each with the names that were found in it, or None if it wasn't read."""
+def _link_sections(
+    context: StepContext,
+    sections: Sequence[tuple[ItemState, Sequence[EntityMention] | None]],
+    select_text: Callable[[str], str] = str,
+) -> None:
+    """Write the missing relations of sections, each with the names that were found in it, or None if it wasn't read.
+    `select_text` returns the parts of a section in which names are looked for."""
     for is_last_attempt in (False, True) if sections else ():
         with context.read_view() as view:
             context.state.update_entities(view)
@@ -108,7 +126,8 @@ def _link_sections(context: StepContext, sections: Sequence[tuple[ItemState, Seq
                 if (memory := _find_memory(view, event)) is None:
                     continue
                 # A name that was corrected or hidden in the memory isn't linked.
-                text = read_body(memory)
+                if not (text := select_text(read_body(memory))):
+                    continue
                 current = replace(event, properties={**event.properties, "content": text})
                 linker = EntityLinker(current, names, view.limits)
                 mentioned = linker.link_mentions(list(_locate(mentions or (), text)))
@@ -119,6 +138,8 @@ def _link_sections(context: StepContext, sections: Sequence[tuple[ItemState, Seq
                 ids = [each.id for each in mentioned if each.id]
                 ids += _find_mentioned_subjects(view, memory) if is_complete else []
                 commands = plan_relations(view, memory, "MENTIONS", {it: {} for it in ids}, is_complete=is_complete)
+                if mentions is None:
+                    commands = islice(commands, max(linker.max_mentions - _count_mentions(view, memory), 0))
                 relations[memory.owner, memory.domain] += commands
         if is_last_attempt or not entities:
             for own_commands in relations.values():
@@ -130,6 +151,10 @@ def _link_sections(context: StepContext, sections: Sequence[tuple[ItemState, Seq
 def _find_memory(view: ReadView, event: ItemState) -> ItemState | None:
     memories = view.last_known_items([root] if (root := view.index.memory_root(event)) else [])
     return next((each for each in memories if not (each.retired or each.erased)), None)
+
+
+def _count_mentions(view: ReadView, memory: ItemState) -> int:
+    return len(view.adjacency.find_current(np.array([memory.root]), "out", "MENTIONS", view.position))
 
 
 def _locate(mentions: Iterable[EntityMention], text: str) -> Iterator[EntityMention]:

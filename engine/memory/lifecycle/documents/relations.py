@@ -87,4 +87,6 @@ def _read_relations(view: ReadView, source: ItemState, kind: str) -> list[Relati
     """Return the last version of each relation of a kind from an item, even if it is retired or its target is."""
     column, rows = view.adjacency.column, view.adjacency.rows_at(np.array([source.root]))
     rows = rows[view.adjacency.are_of_kinds(rows, [kind]) & (column("source")[rows] == source.root)]
+    if not len(rows):
+        return []
     return list({each.root: each for each in view.relations(rows[column("born")[rows] <= view.position])}.values())

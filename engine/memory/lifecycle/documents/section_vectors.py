@@ -14,7 +14,7 @@ from engine.embedding.contract import Embedder
 from engine.embedding.minilm import MiniLM
 from engine.embedding.passage_embedding import Passages, embed_sections
 from engine.memory.lifecycle.batch import WORKER
-from engine.memory.lifecycle.documents.deferred import DeferredSections
+from engine.memory.lifecycle.deferred_sections import DeferredSections
 from engine.model.commands import Embedding, RecordVectors, VectorInput
 from engine.model.state import ItemState
 from engine.runtime.priorities import Priority

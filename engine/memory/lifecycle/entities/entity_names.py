@@ -4,13 +4,13 @@ Only people and documents introduce names, and not in fiction. What an assistant
 exist, and a tool adds addresses and tickets.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Sequence, Set
 from dataclasses import replace
 from functools import partial
 from itertools import groupby
 
 from engine.memory.lifecycle.batch import Batch, StepContext
-from engine.model.documents import is_section
+from engine.model.documents import is_section, read_body
 from engine.model.state import ItemState
 from engine.runtime.turns import InTurns
 from engine.text.analyzer import compose
@@ -39,9 +39,11 @@ from engine.text.parsing.names import Name, find_names, find_section_category
 from engine.text.parsing.parser import Parser
 from engine.text.passages import Span
 from engine.text.roles import read_role
-from engine.text.section_sentences import find_parsed_sentences
+from engine.text.section_sentences import find_parsed_sentences, is_manual
 from engine.text.speakers import is_from_person
 from engine.text.spellings import find_abbreviations
+
+_SAMPLED_SECTIONS = 64
 
 
 def parse_events(context: StepContext, batch: Batch) -> InTurns[None]:
@@ -52,14 +54,29 @@ def parse_events(context: StepContext, batch: Batch) -> InTurns[None]:
     events = batch.events_with_memories
     yield from parser.parse_messages([batch.messages[event.id] for event in events if is_from_person(event)])
 
-    for (owner, domain), sections in groupby(filter(is_section, events), lambda event: (event.owner, event.domain)):
-        own_names, shared_names = context.state.gazetteer.lexicons(owner, domain)
-        find_runs = partial(_find_parsed_sentences, [own_names, shared_names], parser)
-        yield from parser.parse_messages([batch.messages[event.id] for event in sections], find_runs)
+    sections = list(filter(is_section, events))
+    manuals = _find_manuals(context, {section.stream for section in sections})
+    for (owner, domain, is_in_manual), group in groupby(
+        sections, lambda it: (it.owner, it.domain, it.stream in manuals)
+    ):
+        lexicons = context.state.gazetteer.lexicons(owner, domain)
+        find_runs = partial(_find_parsed_sentences, lexicons, parser, is_in_manual=is_in_manual)
+        yield from parser.parse_messages([batch.messages[event.id] for event in group], find_runs)
 
 
-def _find_parsed_sentences(lexicons: Sequence[Lexicon], parser: Parser, section: AnnotatedText) -> list[Span]:
-    return find_parsed_sentences(section.text, lexicons, parser.is_common_word)
+def _find_manuals(context: StepContext, streams: Set[int]) -> set[int]:
+    """Return those of the documents that are manuals, by their first sections."""
+    if not streams:
+        return set()
+    with context.read_view() as view:
+        samples = {root: view.scope.visible_in_stream(root, "Event")[:_SAMPLED_SECTIONS].tolist() for root in streams}
+        return {root for root, sample in samples.items() if is_manual([*map(read_body, view.items(sample))])}
+
+
+def _find_parsed_sentences(
+    lexicons: Sequence[Lexicon], parser: Parser, section: AnnotatedText, *, is_in_manual: bool
+) -> list[Span]:
+    return find_parsed_sentences(section.text, lexicons, parser.is_common_word, is_in_manual=is_in_manual)
 
 
 def find_new_names(context: StepContext, batch: Batch) -> None:

@@ -20,7 +20,7 @@ class GroupData:
 
     @cached_property
     def memories(self) -> MemoryGroup:
-        """The newest memories, up to `limits.theme_group_memories`."""
+        """The memories in which themes are found."""
         return read_group(self.view, self.key)
 
     @cached_property

@@ -22,6 +22,8 @@ from memql.catalog.catalog import WORK_KINDS
 from memql.text.cleaning import clean_message
 from memql.types.values import FOREVER, micros
 
+_MAX_WHOLE_SECTIONS = 3_000
+"""Sections of a group, about 1.5 MB, up to which themes are found in all of them."""
 _PARTICIPANT_SHARE, _MIN_PARTICIPANT_MENTIONS = 0.05, 12
 """Share and number of a group's memories that mention an entity which takes part in all of its themes."""
 
@@ -47,7 +49,7 @@ def find_outdated_groups(view: ReadView, keys: Iterable[GroupKey], changed_roots
         memories = group_versions(view, key, "Memory")
         if key in changed_groups:
             return bool(len(memories) or len(group_versions(view, key, "Fact")))
-        return len(_select_unranked(view, memories)) >= view.limits.theme_new_memories
+        return len(_select_unranked(view, _select_analyzed(view, memories))) >= view.limits.theme_new_memories
 
     return list(filter(is_outdated, keys))
 
@@ -55,7 +57,8 @@ def find_outdated_groups(view: ReadView, keys: Iterable[GroupKey], changed_roots
 def find_unranked_groups(view: ReadView) -> list[GroupKey]:
     """Return all groups that have enough new memories."""
     memories = _select_unranked(view, np.flatnonzero(view.scope.visible_of_kinds("Memory")))
-    return _count_by_group(view, remove_temporary(view, memories), view.limits.theme_new_memories)
+    keys = _count_by_group(view, remove_temporary(view, memories), view.limits.theme_new_memories)
+    return find_outdated_groups(view, keys, ())  # Of a large group, only some memories get a rank.
 
 
 def _select_unranked(view: ReadView, versions: Numbers) -> Numbers:
@@ -133,9 +136,23 @@ def remove_temporary(view: ReadView, versions: Numbers) -> Numbers:
     return lasting
 
 
+def _select_analyzed(view: ReadView, memories: Numbers) -> Numbers:
+    """Return the newest memories of a group, up to `limits.theme_group_memories`. In a large knowledge base, the first
+    sections stand for their document: the others would cost many times as much, and hide the older documents."""
+    columns = view.scope.columns
+    sections = memories[columns.are_put_sections(memories)] if len(memories) > _MAX_WHOLE_SECTIONS else memories[:0]
+    if len(sections) > _MAX_WHOLE_SECTIONS:
+        sections = sections[np.lexsort((columns.column("root")[sections], columns.column("stream")[sections]))]
+        streams = columns.column("stream")[sections]
+        places = np.arange(len(sections)) - np.searchsorted(streams, streams)
+        first_count = max(_MAX_WHOLE_SECTIONS // len(np.unique(streams)), 1)
+        memories = np.setdiff1d(memories, sections[places >= first_count])
+    return memories[-view.limits.theme_group_memories :]
+
+
 def read_group(view: ReadView, key: GroupKey) -> MemoryGroup:
-    """Return the newest memories of a group, up to `limits.theme_group_memories`."""
-    versions = group_versions(view, key, "Memory")[-view.limits.theme_group_memories :]
+    """Return the memories of a group in which themes are found."""
+    versions = _select_analyzed(view, group_versions(view, key, "Memory"))
     items = view.items(versions.tolist())
     entities, by_programs = _read_mentions(view, items), _find_memories_by_programs(view, items)
     communities = view.scope.columns.state.get("community", {})

@@ -84,13 +84,19 @@ def _neighbour_edges(rows: Vectors) -> Iterator[tuple[Numbers, Numbers, Weights]
     which the other is among the nearest: a memory that is near to everything is no bridge."""
     limit = min(_NEIGHBOURS, len(rows) - 1)
     for start in range(0, len(rows) if limit > 0 else 0, _ROWS_PER_BLOCK):
-        steps = (rows[start : start + _ROWS_PER_BLOCK] @ rows.T * _COSINE_STEPS).round().astype(np.int64)
+        steps = rows[start : start + _ROWS_PER_BLOCK] @ rows.T
+        steps *= _COSINE_STEPS
+        np.rint(steps, out=steps)
         block = np.arange(len(steps))
         steps[block, start + block] = -_COSINE_STEPS  # itself
+
         # Each key occurs once: equal cosines are ordered by the number of the memory.
-        keys = steps * len(rows) - np.arange(len(rows))
-        nearest = np.argpartition(keys, -limit, axis=1)[:, -limit:]
-        cosines = steps[block[:, None], nearest] / _COSINE_STEPS
+        keys = steps.astype(np.int32 if len(rows) * (_COSINE_STEPS + 2) < 2**31 else np.int64)
+        keys *= len(rows)
+        keys -= np.arange(len(rows), dtype=keys.dtype)
+        keys.partition(-limit, axis=1)
+        nearest = -keys[:, -limit:].astype(np.int64) % len(rows)
+        cosines = steps[block[:, None], nearest].astype(np.float64) / _COSINE_STEPS
         is_similar = cosines > _MIN_SIMILARITY
         row, column = np.nonzero(is_similar)
         one, other = start + row, nearest[row, column]

@@ -6,7 +6,7 @@ from typing import TypeAlias
 from engine.database.journal.record_log import NOT_OWNER
 from engine.database.tenant_interface import TenantInterface
 from engine.embedding.recent_results import RecentResults
-from engine.memory.lifecycle.documents.deferred import DeferredSections
+from engine.memory.lifecycle.deferred_sections import DeferredSections
 from engine.memory.lifecycle.insights.worker import InsightWorker
 from engine.memory.lifecycle.retention.usage import UsageWorker
 from engine.memory.lifecycle.retention.worker import RetentionWorker

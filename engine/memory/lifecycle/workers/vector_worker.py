@@ -22,7 +22,7 @@ from engine.database.tenant_interface import TenantInterface
 from engine.embedding.contract import Embedder
 from engine.embedding.passage_embedding import embed_accepted_texts
 from engine.memory.lifecycle.batch import WORKER, PendingEvent, is_temporary
-from engine.memory.lifecycle.documents.deferred import DeferredSections
+from engine.memory.lifecycle.deferred_sections import DeferredSections
 from engine.memory.lifecycle.documents.section_vectors import SectionEmbedder
 from engine.memory.lifecycle.similar_memories import relate_memories
 from engine.model.commands import Curate, RecordVectors, VectorInput

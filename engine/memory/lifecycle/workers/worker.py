@@ -18,8 +18,8 @@ from engine.database.projections.columns.visibility import Numbers
 from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.backlog import AwaitedEvents
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
+from engine.memory.lifecycle.deferred_sections import DeferredSections
 from engine.memory.lifecycle.documents.changes import find_changed_documents, find_interrupted_documents
-from engine.memory.lifecycle.documents.deferred import DeferredSections
 from engine.memory.lifecycle.insights.groups import GroupKey
 from engine.memory.lifecycle.pipeline import MAX_ATTEMPTS, consolidate, read_batch, record_progress
 from engine.memory.lifecycle.revision.label_changes import find_changed_streams, find_outdated_streams, revise_group

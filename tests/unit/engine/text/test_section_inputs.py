@@ -3,7 +3,7 @@
 from engine.text.gazetteer import EntityRef, Lexicon
 from engine.text.passages import estimate_tokens
 from engine.text.section_prose import split_section
-from engine.text.section_sentences import find_parsed_sentences
+from engine.text.section_sentences import find_parsed_sentences, is_manual
 
 COMMON_WORDS = {"mark", "choose", "open", "settings", "save", "smith", "john"}
 
@@ -46,3 +46,16 @@ def test_directions_are_parsed_only_for_new_names():
 def test_statements_about_names_are_parsed():
     text = "Mark leads the team. He joined in spring. Lumo stores the logs. The fee is 5 euros."
     assert list_parsed(f"{text} The default is seven.") == [text]
+
+
+def test_a_document_with_many_directions_is_a_manual_in_all_its_sections():
+    sections = ["You can stop it.", "Run `stop`.", "Then you wait.", "The Billing Service costs 5 euros."]
+    assert (is_manual(sections), is_manual(sections[1:]), is_manual(sections + sections[3:] * 6)) == (
+        True,
+        False,
+        False,
+    )
+
+    assert find_parsed_sentences(sections[3], [], lambda _: True)
+    assert not find_parsed_sentences(sections[3], [], lambda _: True, is_in_manual=True)
+    assert find_parsed_sentences("However, Okafor decides.", [], lambda word: word == "decides", is_in_manual=True)
