@@ -8,6 +8,7 @@ from engine.database.query.queries import run
 from engine.database.read.read_options import ReadOptions
 from engine.memory.lifecycle import deferred_sections
 from engine.memory.lifecycle.documents import section_vectors
+from engine.memory.lifecycle.insights import groups
 from engine.model.commands import EraseItem, Principal
 from engine.model.document_commands import PutDocument, SectionInput
 from engine.runtime.refusals import unwrap
@@ -127,3 +128,14 @@ def test_erasure_and_new_version_during_the_embedding_leave_nothing(world):
     assert find_in_files(world.directory, "zyxqvault") == []
 
     assert "zyxqvault" not in str(world.tenant._lifecycle._vectors._sections._passages)
+
+
+def test_first_sections_stand_for_their_documents_among_many(world, monkeypatch):
+    monkeypatch.setattr(groups, "_MAX_WHOLE_SECTIONS", 4)
+    for key in "ab":
+        put(world, key, *(f"Part {key}{number} turns." for number in range(5)), title="List", defers=False)
+    key = groups.GroupKey(ADA.id, "user")
+
+    with world.tenant.read_view(ADMIN, ReadOptions(at_least=world.tenant.position, stores=("vectors",))) as view:
+        texts = [memory.text.split()[-2] for memory in groups.read_group(view, key).memories]
+    assert texts == ["a0", "a1", "b0", "b1"]

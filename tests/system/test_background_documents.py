@@ -36,9 +36,9 @@ def test_kill_during_the_embedding_loses_nothing_and_partitions_copy_the_vectors
     embedding = {"embedder": "openai", "embedding.base_url": api.url, "embedding.dimensions": WIDTH}
     server = ServerProcess(tmp_path, **embedding)
     server.start()
+    db = memql.connect(server.url, tenant="shop")
     try:
         server.execute('mutation { createTenant(input: {name: "shop", partitions: 2}) { __typename } }')
-        db = memql.connect(server.url, tenant="shop")
         db.graphql(PUT, {"sections": SECTIONS})
         wait_until(lambda: len(list_section_requests(api)) == 3)  # All are under way at once.
 
@@ -51,6 +51,7 @@ def test_kill_during_the_embedding_loses_nothing_and_partitions_copy_the_vectors
         assert db.graphql(PROGRESS)["documentProgress"]["sectionsWithoutVectors"] == 300
 
         server.kill()
+        db.close()
         api.requests.clear()
         may_respond.set()
         server.restart()
@@ -61,4 +62,5 @@ def test_kill_during_the_embedding_loses_nothing_and_partitions_copy_the_vectors
         assert not any("no vector" in notice for notice in db.user("ann").context("Valve 217?").notices)
     finally:
         may_respond.set()
+        db.close()
         server.stop()

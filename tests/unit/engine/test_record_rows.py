@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 from engine.database.journal.record_rows import is_packed, pack_record, unpack_record
 from engine.database.journal.salvage import check_records
 from engine.model.erased_content import ErasedContent, erase_frames
-from engine.model.events import ItemErased, LossAccepted, StateFolded, Vector
+from engine.model.events import ItemErased, LossAccepted, StateFolded, Vector, VectorRecorded
 from engine.model.record_format import GENESIS, RecordDamage, decode_record, encode_record, mark_missing_content
 from engine.model.rounded_vectors import are_rounded, pack_vectors, round_vectors, unpack_vectors
 from tests.harness.worlds.generated_records import RECORDS, encode_events, fixed_entropy, memory_event
@@ -62,6 +62,13 @@ def test_any_record_is_the_same_after_packing(record):
 )
 def test_vectors_are_the_same_after_packing(record):
     assert unpack_record(pack_record(record)) == record
+
+
+def test_added_vectors_are_packed_only_on_request_and_their_header_stays_searchable():
+    record = encode_events(VectorRecorded(1, 1, 0, Vector("m", ROUNDED[:1].tobytes(), ())), StateFolded({}, {}))
+    row = pack_record(record, packs_added_vectors=True)
+    assert (row[2], unpack_record(row), pack_record(record)[3]) == (record.header, record, record.frames)
+    assert len(row[3]) < 0.4 * len(record.frames)
 
 
 def test_packed_row_is_smaller_and_keeps_what_is_searched_for():
