@@ -53,12 +53,13 @@ STEPS: Mapping[str, Step] = {
     ),
 }
 _HOP_TABLES = ("ORIGIN_WEIGHTS", "HOP_WEIGHTS", "HOP_SENTENCE_WEIGHTS")
-_DOCUMENT_TABLES = ("SECTION_WEIGHTS", "SPREAD_WEIGHTS", "DOCUMENT_NEED_WEIGHTS")
+_DOCUMENT_TABLES = ("SECTION_WEIGHTS", "SPREAD_WEIGHTS", "DOCUMENT_NEED_WEIGHTS", "WORD_NEED_WEIGHTS")
 OTHER_WEIGHTS: Mapping[tuple[str, ...], str] = {
     ("SENTENCE_WEIGHTS", "LATER_WEIGHTS"): "fitted by `./run train weights`, mostly on data sets of others",
     (*_HOP_TABLES, *_DOCUMENT_TABLES): "fitted on data sets of others, which `--documents` names",
     ("NEED_WEIGHTS",): "fitted on data sets of others, by a program that is not in the repository",
     ("SEARCH_WEIGHTS", "SELECTION_WEIGHTS", "FACT_WEIGHTS", "THREAD_WEIGHTS"): "chosen by the benchmarks",
+    ("SECTION_SEARCH_WEIGHTS",): "chosen on questions about knowledge bases",
     ("CATALOG_WEIGHTS",): "chosen on requests about two public catalogs",
     ("UNREAD_PLEA_WEIGHTS",): "chosen so that the common wordings are certain",
 }

@@ -16,7 +16,7 @@ from engine.text.labels.classifier import WORDS_ALONE
 from engine.text.languages.detection import find_language
 
 CORRECTION_INTENTS = IntentClassifiers(Path(__file__).with_name("correction_weights"), ("correction", "lapse"))
-POSSIBLE_CORRECTION, CERTAIN_CORRECTION = 0.5, 0.7
+POSSIBLE_CORRECTION, CERTAIN_CORRECTION = 0.6, 0.7
 """Probabilities from which forgetting is only proposed, and from which a sentence is no request."""
 
 
@@ -34,7 +34,7 @@ def measure_correction(sentence: AnnotatedSentence, model: PhraseModel | None = 
         correction = max(correction, POSSIBLE_CORRECTION)
 
     _, lapse = _predict([sentence], model)
-    return max(correction, lapse)
+    return lapse if lapse >= CERTAIN_CORRECTION else correction  # "Don't remember that" has the words of a lapse.
 
 
 def _select_passage(sentence: AnnotatedSentence) -> list[AnnotatedSentence]:
