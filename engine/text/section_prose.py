@@ -41,8 +41,7 @@ _WORD = re.compile(r"\w")
 
 
 def split_section(text: str, max_tokens: int, count_tokens: TokenCounter) -> list[tuple[Span, str]]:
-    r"""Return the passages of a section, each with what is embedded for it. Prose is split like any other text,
-    but what a passage repeats of the one before is left out.
+    r"""Return the passages of a section, each with what is embedded for it. Prose is split like any other text.
 
     >>> split_section(r"See the [built\-in rules](rules.md).", 128, lambda texts: [9] * len(texts))
     [((0, 36), 'See the built-in rules.')]
@@ -52,11 +51,7 @@ def split_section(text: str, max_tokens: int, count_tokens: TokenCounter) -> lis
         prose = text
 
     spans = split_passages(prose, max_tokens, lambda parts: count_tokens([_close_gaps(part) for part in parts]))
-    passages = []
-    last_end = 0
-    for start, end in spans:
-        passages.append(((start, end), _close_gaps(prose[max(start, last_end) : end])))
-        last_end = end
+    passages = [((start, end), _close_gaps(prose[start:end])) for start, end in spans]
     return [(span, part) for span, part in passages if _WORD.search(part)] or passages[:1]
 
 

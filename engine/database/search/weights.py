@@ -50,9 +50,9 @@ SEARCH_WEIGHTS = {
 SECTION_SEARCH_WEIGHTS = {
     "names": 0.0,
     "length": 0.0,  # A section is long because it is a table or a list, and those have many of the answers.
-    "neighbour": 0.15,  # Among many pages, a run of fair matches would hide the one line that answers.
-    "stream": 0.2,
-    "stream of a list": 0.2,
+    "neighbour": 0.3,  # Among many pages, a run of fair matches would hide the one line that answers.
+    "stream": 0.4,
+    "stream of a list": 0.4,
     "whole section": 0.5,  # Its share of the words, in all of its passages and in the names of its folders.
 }
 """What differs when a context searches the sections of documents."""

@@ -110,18 +110,15 @@ class _KnownNodeFinder:
     def list_recent(self, message: ItemState) -> Iterator[int]:
         """Yield the nodes of which the conversation has told, and then its owner elsewhere, the latest first."""
         view = self._view
+        columns = view.scope.columns
         events = view.scope.visible_in_stream(message.stream, "Event")[-_RECENT_EVENTS:]
-        rows = view.adjacency.find_current(
-            view.scope.columns.column("root")[events], "in", "DERIVED_FROM", view.position
-        )
+        rows = view.adjacency.find_current(columns.column("root")[events], "in", "DERIVED_FROM", view.position)
         in_conversation = np.unique(view.adjacency.column("source")[rows])
 
         own_scope = view.scope.for_owner(message.owner)
         versions = own_scope.list_versions(own_scope.of_kinds(own_scope.visible_mask, CLAIM_KIND))
-        versions = versions[view.scope.columns.column("owner")[versions] == view.scope.columns.codes[message.owner]]
-        return chain(
-            self._list_subjects(in_conversation), self._list_subjects(view.scope.columns.column("root")[versions])
-        )
+        versions = versions[columns.column("owner")[versions] == columns.codes[message.owner]]
+        return chain(self._list_subjects(in_conversation), self._list_subjects(columns.column("root")[versions]))
 
     def _list_subjects(self, roots: Numbers) -> Iterator[int]:
         claims = roots[self._view.scope.columns.are_of_kinds(roots, [CLAIM_KIND])][-_RECENT_CLAIMS:]
@@ -167,9 +164,8 @@ class _KnownNodeFinder:
             field.field: [*self._view.index.item_ids(self._list_ends(node, field.direction, field.type)).values()]
             for field in type_.relations
         }
-        return KnownNode(
-            node.id, type_.label, names, keys, unique_keys, self._read_values(node, type_, claims), relations
-        )
+        values = self._read_values(node, type_, claims)
+        return KnownNode(node.id, type_.label, names, keys, unique_keys, values, relations)
 
     def _read_values(self, node: ItemState, type_: ExtractedType, claims: Sequence[Claim]) -> dict[str, KnownValue]:
         # For each value or member, the last claim that tells it.

@@ -93,14 +93,12 @@ class TextSelector:
         roots = {event.root for event in events}
         ranks = {stream: rank for rank, stream in enumerate(dict.fromkeys(event.stream for event in events))}
         earlier = [other for event in events for other in self._list_earlier(event)]
-        earlier += (
-            first for root in {it.stream for it in events if is_section(it)} for first in self._list_first(root)
-        )
+        for document in {event.stream for event in events if is_section(event)}:
+            earlier += self._list_first(document)
 
         def find_place(event: ItemState) -> tuple[int, float]:
-            return ranks[event.stream], read_order(find_memory(view, event) or event) if is_section(
-                event
-            ) else event.root
+            order = read_order(find_memory(view, event) or event) if is_section(event) else event.root
+            return ranks[event.stream], order
 
         distinct = sorted({event.root: event for event in (*earlier, *events)}.values(), key=find_place)
 
@@ -111,9 +109,8 @@ class TextSelector:
         """Yield the first section of a document, which may tell its date."""
         view = self._view
         memories = view.scope.columns.column("root")[view.scope.visible_in_stream(stream, "Memory")]
-        following = view.adjacency.column("source")[
-            view.adjacency.find_current(memories, "out", "FOLLOWS", view.position)
-        ]
+        rows = view.adjacency.find_current(memories, "out", "FOLLOWS", view.position)
+        following = view.adjacency.column("source")[rows]
         for memory in np.setdiff1d(memories, following)[:1].tolist():
             sections = view.last_known_items(find_sources(view, memory))
             yield from (section for section in sections if section.stream == stream and self._is_shown(section))
