@@ -31,6 +31,9 @@ STEPS: Mapping[str, Step] = {
         ["words.npz", "estimates.npz", "figures.npz", "all-minilm-l6-v2@53aa51172d14.npz"],
     ),
     "reader": Step(["train reader"], ["reader.npz"]),
+    "corrections": Step(
+        ["train corrections --write"], ["intent-words.npz", "intent-all-minilm-l6-v2@53aa51172d14.npz"]
+    ),
     "pleas": Step(["train pleas --write"], ["PLEA_WEIGHTS", "MATTER_WEIGHTS", "RELATED_WEIGHTS"]),
     "replacements": Step(["train replacements --write"], ["replacement.json"]),
     "conditions": Step(
@@ -50,12 +53,13 @@ STEPS: Mapping[str, Step] = {
     ),
 }
 _HOP_TABLES = ("ORIGIN_WEIGHTS", "HOP_WEIGHTS", "HOP_SENTENCE_WEIGHTS")
-_DOCUMENT_TABLES = ("SECTION_WEIGHTS", "SPREAD_WEIGHTS", "DOCUMENT_NEED_WEIGHTS")
+_DOCUMENT_TABLES = ("SECTION_WEIGHTS", "SPREAD_WEIGHTS", "DOCUMENT_NEED_WEIGHTS", "WORD_NEED_WEIGHTS")
 OTHER_WEIGHTS: Mapping[tuple[str, ...], str] = {
     ("SENTENCE_WEIGHTS", "LATER_WEIGHTS"): "fitted by `./run train weights`, mostly on data sets of others",
     (*_HOP_TABLES, *_DOCUMENT_TABLES): "fitted on data sets of others, which `--documents` names",
     ("NEED_WEIGHTS",): "fitted on data sets of others, by a program that is not in the repository",
     ("SEARCH_WEIGHTS", "SELECTION_WEIGHTS", "FACT_WEIGHTS", "THREAD_WEIGHTS"): "chosen by the benchmarks",
+    ("SECTION_SEARCH_WEIGHTS",): "chosen on questions about knowledge bases",
     ("CATALOG_WEIGHTS",): "chosen on requests about two public catalogs",
     ("UNREAD_PLEA_WEIGHTS",): "chosen so that the common wordings are certain",
 }
