@@ -43,6 +43,7 @@ PERFORMANCE: Mapping[str, Commands] = {
     "scale": ("python -m bench.scale",),
     "manuals": (
         "python -m bench.manuals {aws-documentation}",
+        "python -m bench.manuals {aws-documentation} --chat",
         "python -m bench.manuals {aws-documentation} --guides all --no-rest",
     ),
     "extraction": ("python -m bench.extraction",),

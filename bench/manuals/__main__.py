@@ -1,6 +1,6 @@
 """Measure how soon a knowledge base of real size answers, and what it costs, beside a plain text index.
 
-    python -m bench.manuals CHECKOUT [--guides few|asked|all] [--half tuning|held-out] [--no-rest]
+    python -m bench.manuals CHECKOUT [--guides few|asked|all] [--half tuning|held-out] [--no-rest] [--chat]
 
 CHECKOUT is a clone of github.com/siagholami/aws-documentation. The guides are three (8 MB), the fourteen that have a
 question (21 MB), or all (162 MB). The questions are asked when `memql import --sync` returns, and again when all
@@ -16,6 +16,8 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from itertools import count
 from pathlib import Path
 
 import memql
@@ -35,6 +37,7 @@ from bench.passages import has_evidence
 from memql.client import Database
 
 MAX_TOKENS = 1_000
+_TURN_SECONDS, _USUAL_TURNS = 0.5, 20
 _REST_SECONDS, _REST_LOAD = 20, 0.05
 """The server is at rest once it has used less than this share of a processor for so long."""
 _SYNCED_CODES = (0, 4)
@@ -132,12 +135,52 @@ def measure_memql(folder: Path, questions: Sequence[Question], embedding_seconds
         print_line(f"disk: {measure_megabytes(directory) / size:.1f}x the text")
 
 
+def measure_chat(folder: Path) -> None:
+    """Print how long the contexts of a user's chat take before a sync, during it, and during the work that follows."""
+    with temporary_directory() as directory, memql.open(directory, timeout=600) as db, ThreadPoolExecutor(1) as pool:
+        user = db.user("user")
+        numbers = count()
+
+        def time_turn() -> float:
+            text = f"I have planted {next(numbers)} tomatoes in my garden. When should I water them?"
+            start = time.perf_counter()
+            user.context(text, max_tokens=MAX_TOKENS)
+            milliseconds = 1e3 * (time.perf_counter() - start)
+            user.add([{"role": "user", "content": text}, {"role": "assistant", "content": "In the morning."}])
+            time.sleep(_TURN_SECONDS)
+            return milliseconds
+
+        def time_turns(goes_on: Callable[[], bool]) -> float:
+            times = [time_turn()]
+            while goes_on():
+                times.append(time_turn())
+            return statistics.median(times)
+
+        def read_progress(name: str) -> bool:
+            return bool(db.graphql(f"{{ documentProgress {{ {name} }} }}")["documentProgress"][name])
+
+        before = statistics.median([time_turn() for _ in range(2 * _USUAL_TURNS)][_USUAL_TURNS:])
+        syncing = pool.submit(sync, db, folder)
+        stages = {"the sync": time_turns(lambda: not syncing.done())}
+        syncing.result()
+        stages["the embedding"] = time_turns(lambda: read_progress("sectionsWithoutVectors"))
+        stages["the reading"] = time_turns(lambda: read_progress("unreadSections"))
+        after = statistics.median(time_turn() for _ in range(_USUAL_TURNS))
+
+    print_line(f"a chat's context: {before:.0f} ms before the sync, and {after:.0f} ms at rest")
+    for name, milliseconds in stages.items():
+        print_line(
+            f"beside {name}: {milliseconds:.0f} ms = {milliseconds / before:.1f}x and {milliseconds / after:.1f}x"
+        )
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("checkout", type=Path)
     parser.add_argument("--guides", choices=SELECTIONS, default=SELECTIONS[0])
     parser.add_argument("--half", choices=HALVES, default=HALVES[0])
     parser.add_argument("--no-rest", action="store_true", help="stop when the sync has returned")
+    parser.add_argument("--chat", action="store_true", help="instead, time a user's contexts beside the sync")
     options = parser.parse_args()
 
     guides = choose_guides(options.checkout, options.guides)
@@ -145,6 +188,10 @@ def main() -> None:
     with temporary_directory() as folder:
         copy_pages(options.checkout, guides, folder)
         print_line(f"{len(guides)} guides with {measure_megabytes(folder):.1f} MB, and {len(questions)} questions")
+
+        if options.chat:
+            measure_chat(folder)
+            return
 
         embedding_seconds = measure_baseline(folder, questions)
         measure_memql(folder, questions, embedding_seconds, has_rest=not options.no_rest)

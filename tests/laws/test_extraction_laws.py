@@ -96,7 +96,8 @@ class Story:
         return sentences
 
     def take_steps(self, db, count):
-        actions = [self.edit, self.edit_several] * 3 + [self.say] * 2 + [self.remove, self.erase, self.forget, self.erase_user]
+        actions = [self.edit, self.edit_several] * 3 + [self.say] * 2
+        actions += [self.remove, self.erase, self.forget, self.erase_user]
         for action in self.random.choices(actions, k=count):
             action(db)
             self.log.append(action.__name__)

@@ -31,7 +31,7 @@ def match_sections(view: ReadView, words: WordQuery, dense_ids: DenseIds) -> Sco
                 folder_words[folder] = [term in terms for term in shares]
             has_word[row] |= np.array(folder_words[folder], np.bool_)
 
-    matches: Scores = has_word @ np.array(list(shares.values()), np.float32)
+    matches: Scores = has_word.astype(np.float32) @ np.array(list(shares.values()), np.float32)
     return matches
 
 

@@ -42,7 +42,7 @@ def find_section_candidates(corpus: Corpus, request: Request, ranking: Ranking) 
     if sentences and corpus.query.vector is not None:
         vectors = corpus.read_vectors(sentences)
         cosines = corpus.calibration.convert_matches(vectors @ corpus.query.vector)
-        has_vector = vectors.any(axis=1)
+        has_vector[:] = vectors.any(axis=1)
 
     words = {each: _match_words(corpus, _read_terms(each)) for each in sentences}
     meanings = estimate_cosines(cosines, has_vector, np.array([*words.values()], np.float32))

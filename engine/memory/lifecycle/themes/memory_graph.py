@@ -9,7 +9,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import combinations
-from typing import TypeAlias
+from typing import Any, TypeAlias
 
 import numpy as np
 from numpy.typing import NDArray
@@ -91,7 +91,8 @@ def _neighbour_edges(rows: Vectors) -> Iterator[tuple[Numbers, Numbers, Weights]
         steps[block, start + block] = -_COSINE_STEPS  # itself
 
         # Each key occurs once: equal cosines are ordered by the number of the memory.
-        keys = steps.astype(np.int32 if len(rows) * (_COSINE_STEPS + 2) < 2**31 else np.int64)
+        key_type = np.int32 if len(rows) * (_COSINE_STEPS + 2) < 2**31 else np.int64
+        keys: NDArray[np.signedinteger[Any]] = steps.astype(key_type)
         keys *= len(rows)
         keys -= np.arange(len(rows), dtype=keys.dtype)
         keys.partition(-limit, axis=1)

@@ -132,11 +132,13 @@ def _list_written_days(words: str, moment: datetime) -> set[date]:
 
     language = find_language(words)
     languages = [language if language and language != OTHER else "en"]
-    days = set()
+    days: set[date] = set()
     for order, tense in (("DMY", "past"), ("MDY", "future"), ("YMD", "current_period")):
         settings = {"DATE_ORDER": order, "PREFER_DATES_FROM": tense, "RELATIVE_BASE": moment.replace(tzinfo=None)}
         try:
-            days.update(time.date() for _, time in search_dates(words[-_MAX_SEARCHED_CHARACTERS:], languages, settings) or ())
+            days.update(
+                time.date() for _, time in search_dates(words[-_MAX_SEARCHED_CHARACTERS:], languages, settings) or ()
+            )
         except (ValueError, OverflowError):  # The language is unknown, or a number is too large for a year.
             continue
 
