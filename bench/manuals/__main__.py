@@ -37,7 +37,9 @@ from bench.passages import has_evidence
 from memql.client import Database
 
 MAX_TOKENS = 1_000
-_TURN_SECONDS, _USUAL_TURNS = 0.5, 20
+_TURN_SECONDS = 0.5
+_USUAL_TURNS = 20
+_TURNS_OF_A_USER = 10
 _REST_SECONDS, _REST_LOAD = 20, 0.05
 """The server is at rest once it has used less than this share of a processor for so long."""
 _SYNCED_CODES = (0, 4)
@@ -138,11 +140,13 @@ def measure_memql(folder: Path, questions: Sequence[Question], embedding_seconds
 def measure_chat(folder: Path) -> None:
     """Print how long the contexts of a user's chat take before a sync, during it, and during the work that follows."""
     with temporary_directory() as directory, memql.open(directory, timeout=600) as db, ThreadPoolExecutor(1) as pool:
-        user = db.user("user")
         numbers = count()
 
         def time_turn() -> float:
-            text = f"I have planted {next(numbers)} tomatoes in my garden. When should I water them?"
+            number = next(numbers)
+            # One user's history would grow from stage to stage, which slows her contexts without any sync.
+            user = db.user(f"user{number // _TURNS_OF_A_USER}")
+            text = f"I have planted {number} tomatoes in my garden. When should I water them?"
             start = time.perf_counter()
             user.context(text, max_tokens=MAX_TOKENS)
             milliseconds = 1e3 * (time.perf_counter() - start)
