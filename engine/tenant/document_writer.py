@@ -54,7 +54,7 @@ def write_documents(
 
     # A large sync would take half of the interpreter from each context.
     is_deferred = any(command.defers for command, _ in commands)
-    turn = Turn(tenant.priorities, Priority.CHAT, _MAX_YIELD_SECONDS if is_deferred else 0.0)
+    turn = Turn(tenant.priorities, Priority.IMPORT, _MAX_YIELD_SECONDS if is_deferred else 0.0)
 
     for command, key in commands:
         turn.give_way()

@@ -275,7 +275,7 @@ class Context:
 
     async def _wait_for_stores(self, options: ReadOptions) -> None:
         """Wait without a turn among the contexts, so that one tenant's late store holds up no other tenant."""
-        with tracing.trace("wait for stores"):
+        with tracing.trace("wait for stores"), self.tenants.contexts.await_stores():
             result = await self.run_on_tenant(lambda it: it.readiness.wait(options, options.as_of, self.principal))
         if isinstance(result, Refusal):
             raise RefusalError(result)

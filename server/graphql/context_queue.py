@@ -12,8 +12,8 @@ more slowly. An overload is a queue that still grows after such a burst.
 import asyncio
 import math
 from bisect import insort
-from collections.abc import AsyncIterator, Hashable
-from contextlib import asynccontextmanager, suppress
+from collections.abc import AsyncIterator, Hashable, Iterator
+from contextlib import asynccontextmanager, contextmanager, suppress
 from dataclasses import dataclass
 
 from cachetools import TTLCache
@@ -57,6 +57,10 @@ _TOO_LATE = "contexts wait longer than `requests.context_queue_ms` allows"
 _REMEMBERED_REFUSALS, _REMEMBERED_SECONDS = 10_000, 60
 _GIVE_WAY_SECONDS = 0.25
 """Longest time that a write of an import waits for contexts."""
+_CHATTING_SECONDS = 5.0
+"""Time after a context in which another is expected, so that a sync leaves half of the time to them."""
+_MAX_PAUSE_SECONDS = 1.0
+"""Longest pause of a sync. It counts towards the deadline of its next request."""
 _POLL_SECONDS = 0.02
 """Time between two looks at consolidation and at the callers while requests wait."""
 
@@ -100,6 +104,8 @@ class ContextQueue:
         self._is_idle = asyncio.Event()
         self._is_idle.set()
         self._timer: asyncio.TimerHandle | None = None
+        self._batch_lock = asyncio.Lock()
+        self._next_batch_at = -math.inf
         self._started_at = -math.inf
         """When the last context started."""
         self._credit, self._consolidated_chats = 0.0, 0
@@ -164,11 +170,36 @@ class ContextQueue:
             self._running.discard(request)
             self._advance()
 
+    @contextmanager
+    def await_stores(self) -> Iterator[None]:
+        """Let imports give way in the block, in which a context waits for the stores to write its user's last turn."""
+        source = object()
+        self._priorities.report(source, Priority.CONTEXT, 1)
+        try:
+            yield
+        finally:
+            self._priorities.report(source, Priority.CONTEXT, 0)
+
     async def give_way(self) -> None:
         """Wait for a while until no context is being written."""
         with suppress(TimeoutError):
             async with asyncio.timeout(_GIVE_WAY_SECONDS):
                 await self._is_idle.wait()
+
+    @asynccontextmanager
+    async def share_time(self) -> AsyncIterator[None]:
+        """Run one batch of a large sync in the block. While users chat, batches run one at a time, and each is
+        followed by a pause of its own length: their commits and the text index can't give way once they have begun."""
+        if self._clock.monotonic() - self._started_at > _CHATTING_SECONDS:
+            yield
+            return
+
+        async with self._batch_lock:
+            await asyncio.sleep(max(self._next_batch_at - self._clock.monotonic(), 0))
+            began_at = self._clock.monotonic()
+            yield
+            ended_at = self._clock.monotonic()
+            self._next_batch_at = ended_at + min(ended_at - began_at, _MAX_PAUSE_SECONDS)
 
     def _refuse(self, ticket: Ticket, reason: str) -> OverloadError:
         self._refused[ticket.digest] = None

@@ -4,6 +4,7 @@ import base64
 import io
 from collections.abc import Sequence
 from contextlib import nullcontext
+from contextlib import nullcontext
 from dataclasses import dataclass, replace
 from pathlib import PurePosixPath
 from typing import Annotated, Any, Union
@@ -214,7 +215,9 @@ async def _put_documents(info: ResolverInfo, input_: PutDocumentsInput) -> PutDo
         return request_limit_refusal("writes", context.limits.writes, len(documents), "documents")
 
     is_write = not all(document.dry_run for document in documents)
-    outcomes = await context.run_on_tenant(lambda it: _write_versions(context, it, documents), for_write=is_write)
+    is_background = is_write and any(document.background for document in documents)
+    async with context.tenants.contexts.share_time() if is_background else nullcontext():
+        outcomes = await context.run_on_tenant(lambda it: _write_versions(context, it, documents), for_write=is_write)
     if isinstance(outcomes, Refusal):
         return outcomes
 

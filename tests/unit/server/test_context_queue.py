@@ -207,3 +207,28 @@ async def test_cancelled_requests_take_no_turn():
             await server.tasks[3]
         assert (server.answered, server.queue.abandoned_count) == ([0, 1, 4], 2)
         assert server.priorities.count(Priority.CONTEXT) == 0
+
+
+async def test_imports_give_way_while_a_context_waits_for_its_stores():
+    async with run() as server:
+        with server.queue.await_stores(), server.queue.await_stores():
+            assert server.priorities.count(Priority.CONTEXT) == 2
+        assert server.priorities.count(Priority.CONTEXT) == 0
+
+
+@pytest.mark.parametrize(("seconds_since_context", "pauses"), [(1, True), (6, False)])
+async def test_a_sync_pauses_after_a_batch_only_while_users_chat(seconds_since_context, pauses):
+    async with run() as server:
+        await server.ask()
+        await server.step(seconds_since_context)
+        async with server.queue.share_time():
+            server.clock.wait(0.2)
+
+        async def write_batch():
+            async with server.queue.share_time():
+                pass
+
+        next_batch = asyncio.create_task(write_batch())
+        await server.ask(0)
+        assert next_batch.done() is not pauses
+        await next_batch
