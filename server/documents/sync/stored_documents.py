@@ -11,8 +11,8 @@ from memql.errors import Reason, Refusal, conflict
 from server.graphql_calls import GraphQLClient
 from server.importers.recorder import ImportAbortedError
 
-PAGE_SIZE = 1_000
-"""Documents in one response, if the server allows as many."""
+PAGE_SIZE = 999
+"""Documents in one response, if the server allows as many, as it does with the default `limits.read_rows`."""
 DIGEST_PREFIX = "sync-sha256:"
 _SIZE_CODES = ("LIMIT_EXCEEDED", "COST_EXCEEDED")
 
@@ -81,7 +81,7 @@ async def read_nodes(client: GraphQLClient, query: str, /, **filters: str) -> li
         elif response.reason is Reason.NOT_FOUND:  # The first write may create the tenant.
             return []
         elif size > 1 and (response.reason is Reason.LIMIT or response.problems[0].code in _SIZE_CODES):
-            size //= 10
+            size = max(size // 10, 1)
         else:
             raise ImportAbortedError(response)
 
