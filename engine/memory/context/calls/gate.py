@@ -94,7 +94,9 @@ def passes_gate(wording: Wording, evidence: Evidence) -> bool:
 
 def _matches(wording: Wording, evidence: Evidence) -> bool:
     is_covered = evidence.shared_terms > 0 and evidence.coverage >= _HALF
-    if wording.is_surely_about_past and evidence.coverage >= _SOME:
+    # Coverage weighs words by their rarity, so in a small tenant those that no text has outweigh the shared ones.
+    shared_share = evidence.shared_terms / max(len(wording.terms), 1)
+    if wording.is_surely_about_past and max(evidence.coverage, shared_share) >= _SOME:
         return True
     if wording.is_about_past:
         return is_covered or evidence.resemblance >= _SIMILAR
