@@ -66,6 +66,22 @@ def test_loose_questions_get_the_calls(ann, question, turns):
     assert "amount=37" in ann.context(question, recent_turns=turns).text
 
 
+@pytest.mark.parametrize("question", ["Did you already refund my order?", "did you already refund this?"])
+def test_the_only_call_of_a_new_tenant_is_found_by_its_tool(ann, question):
+    ann.add(to_turn("The kettle is broken, I want my money back.", ("refund", {"number": "A-17"}, {"amount": 37})))
+    assert "amount=37" in ann.context(question).text
+
+
+@pytest.mark.parametrize(("result", "is_noted"), [({"status": "booked"}, True), ({"error": "None is left."}, False)])
+def test_a_to_do_says_that_the_agent_has_acted_on_its_message(ann, result, is_noted):
+    ann.add(to_turn("I need to book the Cargo Mule for two days.", ("book_bike", {"name": "Cargo Mule"}, result)))
+
+    text = ann.context("What's still on my to-do list?").text
+
+    assert "To-dos" in text
+    assert ("perhaps done: the agent has acted" in text) is is_noted
+
+
 def test_other_requests_and_other_users_get_no_calls(ann, memql_db):
     add_refund(ann)
 

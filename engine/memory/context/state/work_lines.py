@@ -3,18 +3,22 @@
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime
+from functools import cached_property
 
 from engine.database.read.time_zones import format_due
-from engine.database.read.tracked_items import SentenceLink, read_sentence_links, select_sources
+from engine.database.read.tracked_items import SentenceLink, list_own_versions, read_sentence_links, select_sources
+from engine.memory.context.calls.call import read_calls
 from engine.memory.context.messages import find_terms
 from engine.memory.context.state.own_items import OwnItems
 from engine.memory.context.state_lines import StateLine, format_days
 from engine.model.state import ItemState
 from engine.text.time_expressions import DAY
-from memql.catalog.catalog import FINISHED_STATUSES
+from memql.catalog.catalog import CALL_KIND, FINISHED_STATUSES
 from memql.types.values import EARLIEST, FOREVER, iso, micros
 
 _MAX_QUOTED_CHARACTERS = 160
+_MAX_READ_CALLS = 10
+"""The last calls for a message that are read. An agent looks things up before it acts."""
 _STALE_DAYS = 7
 """A reminder that was due longer ago comes last. Few people say that they have taken the bread out."""
 _UNFINISHED = "NOT w.status IN ['done', 'abandoned']"
@@ -82,7 +86,10 @@ class WorkLists:
         own = self._own
         selection = own.write_condition(self._sort, "w", items, lists_items=self._has_duplicates)
         query = f"MATCH (w:{self._kind}) WHERE {selection} AND {_UNFINISHED}{condition} RETURN w.title, w.due_at"
-        lines = [StateLine([self._describe(item), *self._quote_doubt(item)], [item], query) for item in items]
+        lines = [
+            StateLine([self._describe(item), *self._quote_doubt(item), *self._note_deed(item)], [item], query)
+            for item in items
+        ]
         if items:
             days = [own.to_day(time) for item in items for time in (item.valid_from, self._find_last_mention(item))]
             title = f"{title}, from messages of {format_days(min(days), max(days))}"
@@ -105,6 +112,23 @@ class WorkLists:
             if sentences := self._own.read_sentences(link):
                 text = " ".join(each.text for each in sentences)[:_MAX_QUOTED_CHARACTERS]
                 yield f"(perhaps done or changed: on {self._own.to_day(self._read_time(link))} the user said “{text}”)"
+
+    def _note_deed(self, item: ItemState) -> Iterator[str]:
+        """An order to an agent reads like a note to oneself. But a tool may also have only stored the note."""
+        if self._kind != "Task" or item.properties.get("is_reminder") or not self._has_calls:
+            return
+
+        view = self._own.view
+        memories = [link.memory for link in select_sources(self._links.get(item.root, ()))]
+        messages = view.expand(memories, "out", ["DERIVED_FROM"]).ends
+        derived = view.expand(messages, "in", ["DERIVED_FROM"]).ends
+        calls = view.scope.visible_versions(derived[view.scope.columns.are_of_kinds(derived, [CALL_KIND])])
+        if any(call.may_have_written for call in read_calls(view, calls[calls > 0][-_MAX_READ_CALLS:].tolist())):
+            yield "(perhaps done: the agent has acted on that message with a tool)"
+
+    @cached_property
+    def _has_calls(self) -> bool:
+        return len(list_own_versions(self._own.view.scope, self._own.owner, CALL_KIND)) > 0
 
     def _find_last_mention(self, item: ItemState) -> int:
         return max(map(self._read_time, select_sources(self._links.get(item.root, ()))), default=item.valid_from)
