@@ -156,11 +156,13 @@ def check_demo(user: User) -> None:
 
 
 def check_client(user: User) -> None:
-    """The README's program runs beside the user's `server.py`, and leaves a sound directory."""
-    program = re.search(r"```python file=(\S+)\n(.*?)```", (ROOT / "README.md").read_text(), re.DOTALL)
-    (user.folder / program[1]).write_text(program[2].replace("memql.open()", 'memql.open("./memory")'))
-    require("Outdated: In Porto [P1]." in user.run(user.python, program[1]), "the README's program to work")
-    user.run(user.memql, "verify", "--data", "memory")
+    """The README's programs run beside the user's `server.py`, and leave sound directories."""
+    programs = dict(re.findall(r"```python file=(\S+)\n(.*?)```", (ROOT / "README.md").read_text(), re.DOTALL))
+    for name, line in (("memory", "Outdated: In Porto [P1]."), ("refund", "[S2] refund(number=A-17)")):
+        program = programs[f"{name}.py"].replace("memql.open()", f'memql.open("./{name}")')
+        (user.folder / f"{name}.py").write_text(program)
+        require(line in user.run(user.python, f"{name}.py"), f"the README's {name}.py to work")
+        user.run(user.memql, "verify", "--data", name)
 
 
 def check_console(url: str) -> None:
