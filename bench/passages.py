@@ -7,7 +7,7 @@ request counts if the text has 70 % of the runs of eight letters of each of its 
 If a question has the keys of its `supporting` documents, recall is their share among the first five of a search.
 A question may have the `turns` before it. For those without evidence, such as unrelated messages, the figure is the
 share of contexts that have any lines. `bench/harness/chunks.py` has the baselines.
-`python -m bench.inputs` builds such files: `chunking`, `linked`, `xquad` and `xquad-languages`.
+`python -m bench.inputs` builds such files: `handbooks`, `chunking`, `linked`, `xquad` and `xquad-languages`.
 """
 
 import argparse

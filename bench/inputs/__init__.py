@@ -1,1 +1,4 @@
-"""Builds the inputs of the benchmarks from checkouts of public data sets, with a module for each source."""
+"""Builds the inputs of the benchmarks from checkouts of public data sets.
+
+The folder `selections` has what we chose of a source and how we labelled it, as IDs and offsets, without its texts.
+"""

@@ -2,6 +2,7 @@
 
     python -m bench.inputs NAME CHECKOUT OUTPUT
 
+For an input with several sources, CHECKOUT is the folder that has their clones, under the names that git gives them.
 Nothing is downloaded. docs/reference/quality.md has the sources and their licenses.
 """
 
@@ -15,10 +16,11 @@ from bench.inputs.sources import INPUTS, CheckoutError, Input, build_input
 
 
 def main(arguments: Sequence[str], inputs: Mapping[str, Input]) -> None:
+    sources = [f"{name:16} {source.url} at {source.commit[:7]}" for name in inputs for source in inputs[name].sources]
     parser = argparse.ArgumentParser(
         prog="python -m bench.inputs",
         description=__doc__,
-        epilog="\n".join(f"{name:16} {each.source.url} at {each.source.commit[:7]}" for name, each in inputs.items()),
+        epilog="\n".join(sources),
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     parser.add_argument("name", choices=inputs, metavar="NAME", help="one of the inputs below")

@@ -15,9 +15,12 @@ from bench.facts import read_chats
 from bench.harness.histories import Request, read_histories
 from bench.inputs import chunking, linked, memora, xquad
 from bench.inputs.__main__ import main
-from bench.inputs.files import read_entries
+from bench.inputs.files import SELECTIONS, read_entries
 from bench.inputs.sources import INPUTS, compute_digest
 from tests.harness.repository import ROOT
+
+WHOLE_INPUTS = [name for name in INPUTS if not (SELECTIONS / f"{name}.json").exists()]
+"""test_selected_inputs.py tests the others."""
 
 
 def write_json(path: Path, value: Any) -> None:
@@ -184,13 +187,14 @@ def test_linked_questions_have_their_documents_and_sentences(checkout: Path) -> 
 
 
 def assert_refused(name: str, folder: Path, problem: str) -> None:
-    output, source = folder.parent / "input.json", INPUTS[name].source
+    output = folder.parent / "input.json"
+    [source] = INPUTS[name].sources
     with pytest.raises(SystemExit, match=f"^{problem}.*\nClone {source.url}, run `git checkout {source.commit}`"):
         main([name, str(folder), str(output)], INPUTS)
     assert not output.exists()
 
 
-@pytest.mark.parametrize("name", INPUTS)
+@pytest.mark.parametrize("name", WHOLE_INPUTS)
 def test_a_wrong_folder_is_refused(name: str, tmp_path: Path) -> None:
     assert_refused(name, tmp_path / "clone", "NO_CHECKOUT: .*clone is not a folder")
     (tmp_path / "clone").mkdir()
@@ -198,14 +202,14 @@ def test_a_wrong_folder_is_refused(name: str, tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("content", [b"\xff cut off", b'{"data": [1]}'])
-@pytest.mark.parametrize("name", INPUTS)
+@pytest.mark.parametrize("name", WHOLE_INPUTS)
 def test_a_damaged_file_is_refused(name: str, content: bytes, checkout: Path) -> None:
     for path in checkout.rglob("*.*"):
         path.write_bytes(content + b"\n" * 2 + content if path.suffix == ".csv" else content)
     assert_refused(name, checkout, "WRONG_FORMAT: ")
 
 
-@pytest.mark.parametrize("name", INPUTS)
+@pytest.mark.parametrize("name", WHOLE_INPUTS)
 def test_other_data_than_was_measured_is_refused(name: str, checkout: Path) -> None:
     assert_refused(name, checkout, "OTHER_DATA: ")
 
@@ -219,6 +223,7 @@ def test_the_manual_has_the_source_of_every_input_and_names_no_other() -> None:
     """Its commands need the public data sets, so no test runs them."""
     page = (ROOT / "docs" / "reference/quality.md").read_text("utf-8")
     for name, each in INPUTS.items():
-        assert re.search(rf"\| `{name}` \|.*\({each.source.url}\).*`{each.source.commit[:7]}`", page)
+        for source in each.sources:
+            assert re.search(rf"\| `{name}` \|.*\({source.url}\).*`{source.commit[:7]}`", page)
     for name, folder in re.findall(r"python -m bench\.inputs (\S+) \.\./(\S+)", page):
-        assert INPUTS[name].source.url.endswith(f"/{folder}")
+        assert [source.folder for source in INPUTS[name].sources] == [folder]
