@@ -3,7 +3,7 @@
 import re
 from collections.abc import Mapping
 
-from bench.inputs.sources import INPUTS
+from bench.inputs.sources import INPUTS, Input
 
 Commands = tuple[str, ...]
 """Each is a program with its arguments. `python` is the running one, `{NAME}` is that path in the folder of inputs,
@@ -15,7 +15,12 @@ QUALITY: Mapping[str, Commands] = {
     "opencypher": ("python -m tests.soak.opencypher {openCypher/tck/features} --max-failures 23",),
     "longmemeval": ("python -m bench.longmemeval {longmemeval_s.json} SCRATCH --half held --count 100 --plain",),
     "linked": ("python -m bench.passages {linked.json} --tokens 1000",),
-    "handbooks": ("python -m bench.passages {handbooks.json} --tokens 1000",),
+    "handbooks": (
+        "python -m bench.passages {handbooks.json} --tokens 1000 --only memql --only plain --only well-made",
+    ),
+    "runs": ("python -m bench.runs {runs.json}",),
+    "shop": ("python -m bench.shop {shop.json}",),
+    "mentions": ("python -m bench.mentions {mentions.json}",),
     "accuracy": ("python -m bench.accuracy", "python -m bench.accuracy --embedder none"),
     "errands": ("python -m bench.errands",),
     "changes": ("python -m bench.changes {diaries.json} --half held-out",),
@@ -58,16 +63,19 @@ PERFORMANCE: Mapping[str, Commands] = {
 
 FIGURES: Mapping[str, Commands] = {**QUALITY, **PERFORMANCE}
 
+
+def _describe_building(name: str, built: Input) -> str:
+    sources = ", ".join(f"{source.url} at {source.commit[:7]}" for source in built.sources)
+    if len(built.sources) == 1:
+        return f"Clone {sources}, and run `./run python -m bench.inputs {name} CHECKOUT FILE`."
+    return f"Clone {sources} into one folder, and run `./run python -m bench.inputs {name} FOLDER FILE`."
+
+
 INPUT_HINTS: Mapping[str, str] = {
-    **{
-        f"{name}.json": f"Clone {built.source.url} at {built.source.commit[:7]}, and run "
-        f"`./run python -m bench.inputs {name} CHECKOUT FILE`."
-        for name, built in INPUTS.items()
-    },
+    **{f"{name}.json": _describe_building(name, built) for name, built in INPUTS.items()},
     "openCypher/tck/features": "Clone https://github.com/opencypher/openCypher at 677cbafa into the folder of inputs.",
     "aws-documentation": "Clone https://github.com/siagholami/aws-documentation into the folder of inputs.",
     "longmemeval_s.json": "Download it as https://github.com/xiaowu0162/LongMemEval describes.",
-    "handbooks.json": "The measured selection isn't public. bench/passages.py has the format for your own questions.",
     "peers/bin/python": 'Create that environment as "Other systems" in docs/reference/performance.md describes.',
 }
 """How to get each input."""
