@@ -230,7 +230,8 @@ NEED_WEIGHTS = {
     "length": -0.65,  # Of the logarithm of its words: a long request brings what it needs.
 }
 """The log odds that a request needs the memory. They are a logistic regression, of requests with evidence in their
-histories against the first messages of strangers' chats."""
+histories against the first messages of strangers' chats. Neither the program that fitted it nor those messages are in
+the repository, so `./run train` can't repeat it. `./run bench longmemeval` shows whether a change loses evidence."""
 
 DOCUMENT_NEED_WEIGHTS = {
     "bias": -14.25,

@@ -61,7 +61,8 @@ CATALOG_WEIGHTS = {
     "description": 0.8,
     "size of the type": -0.22,
 }
-"""Their sum is the logarithm of the odds that a request asks for its best match."""
+"""Their sum is the logarithm of the odds that a request asks for its best match. No program fits them: they were
+chosen on requests about two public catalogs. Those requests aren't in the repository, so nobody can repeat that."""
 
 
 class _Hit(NamedTuple):
