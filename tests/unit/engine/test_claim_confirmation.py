@@ -5,7 +5,7 @@ from datetime import UTC, datetime
 import pytest
 
 from engine.memory.llm.claims.confirmation import is_confirmed
-from engine.memory.llm.claims.values import parse_value
+from engine.model.claim_values import parse_value
 from server.typedefs.extraction import build_extraction_rules
 from server.typedefs.parser import parse_typedefs
 

@@ -11,7 +11,7 @@ from typing import NamedTuple
 import numpy as np
 
 from engine.database.read.read_view import ReadView
-from engine.memory.llm.claims.values import parse_value
+from engine.model.claim_values import parse_value
 from engine.model.claims import APPLIED, OBJECT, SUBJECT, Claim, Statement, is_claim, is_member, read_claim
 from engine.model.state import ItemState, RelationState
 from memql.catalog.catalog import CLAIM_KIND

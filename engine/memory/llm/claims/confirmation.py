@@ -13,6 +13,7 @@ from engine.text.english.times import DAY_WORDS
 from engine.text.languages.detection import OTHER, find_language
 from engine.text.number_readings import list_readings, spell_in_digits
 from engine.text.time_expressions import find_time_expressions, mentions_time, to_datetime
+from engine.text.time_expressions.possible_days import list_possible_days
 from memql.catalog.extraction_rules import ExtractedProperty
 from memql.types.values import Value
 
@@ -25,8 +26,6 @@ _MIN_CORRECTED_DIGITS = 2
 _NEARBY = timedelta(days=366)
 """How far from its text a date may be that has no written year."""
 _DAY_PRECISIONS = ("day", "part of day", "hour", "minute")
-_MAX_SEARCHED_CHARACTERS = 500
-"""dateparser takes seconds for a long row of figures."""
 _THOUSAND = Decimal(1_000)
 
 
@@ -127,20 +126,8 @@ def _tells_time(words: str, time: str, moment: datetime) -> bool:
 
 
 def _list_written_days(words: str, moment: datetime) -> set[date]:
-    """Return the days that a text names, with the day before the month and after it, and in the past and the future."""
-    from dateparser.search import search_dates  # It takes most of a second.
-
-    language = find_language(words)
-    languages = [language if language and language != OTHER else "en"]
-    days: set[date] = set()
-    for order, tense in (("DMY", "past"), ("MDY", "future"), ("YMD", "current_period")):
-        settings = {"DATE_ORDER": order, "PREFER_DATES_FROM": tense, "RELATIVE_BASE": moment.replace(tzinfo=None)}
-        try:
-            days.update(
-                time.date() for _, time in search_dates(words[-_MAX_SEARCHED_CHARACTERS:], languages, settings) or ()
-            )
-        except (ValueError, OverflowError):  # The language is unknown, or a number is too large for a year.
-            continue
+    """Return the days that a text names in any of its readings."""
+    days = list_possible_days(words, moment)
 
     # A long text has the year in one sentence, and the day in another.
     years = [int(year) for year in _YEAR.findall(words)]

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from engine.memory.llm.claims.confirmation import is_spelling
 from engine.memory.llm.claims.passages import Passage, Sentence
 from engine.memory.llm.claims.prompt import ANOTHER_THING, KnownNode, ThingReply
-from engine.memory.llm.claims.values import parse_value
+from engine.model.claim_values import parse_value
 from engine.model.claims import Doubt, Thing, create_thing_key
 from engine.text.names.identity import create_identity_key, has_name, is_part_of_name, list_name_words
 from memql.catalog.extraction_rules import ORGANIZATION, ExtractedType
