@@ -13,8 +13,8 @@ from engine.memory.lifecycle.claims.identity import Resolver
 from engine.memory.lifecycle.claims.named_nodes import exists
 from engine.memory.lifecycle.claims.node_values import EMPTIED_REASON, FILLED_REASON, create_automatic_values
 from engine.memory.lifecycle.documents.relations import find_settled, select_derived
-from engine.model.claim_values import parse_value
 from engine.memory.reads.stored_claims import StoredClaims
+from engine.model.claim_values import parse_value
 from engine.model.claims import OBJECT, SUBJECT, Claim, sort_claims
 from engine.model.commands import Command, Relate, RetireRelation, ReviseRelation
 from engine.model.state import RelationState

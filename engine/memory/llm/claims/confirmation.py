@@ -10,7 +10,6 @@ from rapidfuzz.distance import OSA
 from engine.memory.llm.grounding import SourceWords, find_details, find_stems
 from engine.text.analyzer import STOP_WORDS, separate_words
 from engine.text.english.times import DAY_WORDS
-from engine.text.languages.detection import OTHER, find_language
 from engine.text.number_readings import list_readings, spell_in_digits
 from engine.text.time_expressions import find_time_expressions, mentions_time, to_datetime
 from engine.text.time_expressions.possible_days import list_possible_days

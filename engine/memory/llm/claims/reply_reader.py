@@ -12,8 +12,8 @@ from engine.memory.llm.claims.confirmation import is_confirmed, tells_text
 from engine.memory.llm.claims.passages import Passage, Sentence
 from engine.memory.llm.claims.prompt import ClaimsReply, DateReply, GoneReply, KnownNode, ThingReply, ValueReply
 from engine.memory.llm.claims.things import NamedThing, ThingReader, is_same_value, is_valid_name, names
-from engine.model.claim_values import parse_value
 from engine.memory.llm.findings import Source
+from engine.model.claim_values import parse_value
 from engine.model.claims import Doubt, Statement, Thing
 from engine.model.documents import is_section
 from engine.model.local_time import local_time
