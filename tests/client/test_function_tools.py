@@ -10,7 +10,6 @@ import pytest
 
 import memql
 from memql.client import NotFoundError
-from tests.harness.manual.pages import read_examples
 
 NOWHERE = "http://127.0.0.1"
 """No request is sent: only functions are offered."""
@@ -110,11 +109,14 @@ def test_asynchronous_client_runs_both_kinds():
     assert asyncio.run(call_both()) == ("Hello, Ann", "slow")
 
 
-def test_example_of_the_guide():
-    (example,) = read_examples("guides/tools.md")
-    scope = {"ann": memql.connect(NOWHERE).user("ann")}
-    exec(example, scope)  # noqa: S102 - our own example
-    assert [tool.name for tool in scope["tools"]] == ["search", "add_up"]
+def test_functions_are_offered_and_called_without_a_server():
+    def add_up(cents: list[int]) -> int:
+        """Add up prices exactly."""
+        return sum(cents)
+
+    tools = memql.connect(NOWHERE).user("ann").tools(names=["search"], functions=[add_up])
+    assert tools.call("add_up", '{"cents": [1999, 450]}') == "2449"
+    assert [tool.name for tool in tools] == ["search", "add_up"]
 
 
 @pytest.mark.slow

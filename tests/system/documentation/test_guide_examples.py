@@ -40,7 +40,7 @@ def test_import(shell: Shell, db: memql.client.Database) -> None:
     shell.write("WhatsApp Chat - Ben.zip", build("chat.zip", {"_chat.txt": SAMPLES["whatsapp.txt"]}))
     shell.write("notes/note.md", build("note.md", SAMPLES["note.md"]))
     shell.write(".claude/projects/shed/1.jsonl", build("1.jsonl", SAMPLES["claude-code.jsonl"]))
-    commands, syncs = read_examples("guides/import.md")
+    commands, syncs, _ = read_examples("guides/import.md")
     preview, *imports = commands.splitlines()
     assert "Ben Okafor" in shell.run(preview)
     assert "Ben Okafor" not in shell.export()

@@ -5,6 +5,7 @@ from functools import partial
 import pytest
 
 import memql
+from tests.harness.manual.pages import read_examples
 from tests.harness.manual.printed_lines import find_missing_line
 from tests.harness.repository import ROOT
 from tests.harness.servers.opened_directory import SETTINGS, forked_program
@@ -15,11 +16,12 @@ READERS = {
     "documents": (("guides/documents.md",), 5),
     "own graph": (("guides/own-graph.md",), 3),
     "graph algorithms": (("guides/graph-algorithms.md",), 3),
-    "sharing": (("guides/users.md",), 1),
+    "sharing": (("guides/users.md",), 2),
     "steering": (("guides/steering.md",), 6),
     "state": (("guides/state.md",), 2),
     "forgetting": (("guides/forgetting.md",), 1),
     "tool calls": (("guides/tool-calls.md",), 7),
+    "tools": (("guides/tools.md",), 3),
     "analytics": (("guides/analytics.md",), 2),
 }
 """The pages that one reader follows, in this order and in one program, and the number of their examples."""
@@ -38,3 +40,10 @@ def test_examples_print_the_documented_output(pages, example_count, tmp_path, mo
         assert not find_missing_line(expected, capsys.readouterr().out)
         count += 1
     assert count == example_count
+
+
+def test_turn_of_the_agent_guide(monkeypatch, capsys):
+    monkeypatch.setitem(vars(memql), "open", partial(memql.open, settings=SETTINGS, program=forked_program()))
+    program, output, *_ = read_examples("guides/agent.md")
+    exec(program, {})  # noqa: S102 - the code of the manual
+    assert capsys.readouterr().out == output

@@ -32,6 +32,8 @@ def run_memql(line, server):
     assert result.exit_code == 0, f"{line}\n{result.output}"
     if file := line.partition(" > ")[2]:
         Path(file).write_text(result.stdout, "utf-8")
+    if "--as" in arguments:
+        assert "Teapot" in result.stdout, "users don't see the guide's products"
 
 
 def apply_diff(diff):
