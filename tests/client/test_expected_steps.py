@@ -118,6 +118,19 @@ def test_type_without_context(shop, ann):
     assert "`maxTokens`" in advise("no_space", ann, UNRELATED, supplier, tokens=5)
 
 
+def test_node_without_a_type(memql_db, ann):
+    boat = ann.execute("CREATE (n:Boat {name: 'Marlin', port: 'Ghent'}) RETURN id(n) AS id")[0]["id"]
+    text = "Where is the Marlin?"
+    advice = advise("kind", ann, text, boat)
+
+    assert '"Plain node" to `kinds`' in advice
+    assert is_shown(ann, text, boat, kinds=["Plain node"])
+
+    assert "a type with `@context`" in advice
+    memql_db.apply_typedefs("type Boat @node @context { name: String! @name  port: String }")
+    assert is_shown(ann, text, boat)
+
+
 def test_neighbor_has_no_line_of_its_own(shop, ann):
     kettle = {"kind": "Product", "key": "Korvo Kettle"}
     advice = advise("neighbor", ann, "Status of order 1001?", kettle)

@@ -10,6 +10,7 @@ from engine.model.documents import is_section
 from engine.model.state import ItemState
 from engine.text.speaker_labels import quote_name
 from memql.catalog.type_constraints import NodeConstraint
+from memql.types.plain_nodes import PLAIN_KIND
 from server.graphql.queries.search.expected.targets import name_type
 
 _MAX_KEY_CHARACTERS = 80
@@ -17,6 +18,10 @@ _MAX_KEY_CHARACTERS = 80
 NOT_FOUND = (
     "There is no such item, or this user may not see it: check the user and the reference, which is an ID, a key, "
     '`{kind: "Type", key: "its key"}` for a record, or `{key: "document#heading"}` for a section.'
+)
+_UNTYPED_NODE = (
+    "The node has no type, so contexts don't describe it: define a type with `@context` for its label, or add "
+    f'"{PLAIN_KIND}" to `kinds` to search its texts.'
 )
 _ADVICE: Mapping[Step, str] = {
     Step.NOT_CONSOLIDATED: "The message is no memory yet: pass `waitForMemories: true`, or ask again later.",
@@ -60,6 +65,8 @@ def advise_on_text(view: ReadView, step: Step, item: ItemState, failed_filters: 
     match step:
         case Step.WITHHELD:
             return _describe_withholding(view)
+        case Step.KIND if item.kind == PLAIN_KIND:
+            return _UNTYPED_NODE
         case Step.KIND:
             return f'Such items aren\'t searched: add "{item.kind}" to `kinds`.'
         case Step.FILTER:
