@@ -114,7 +114,7 @@ def test_operations_of_the_manual_are_valid() -> None:
     schema = build_schema((ROOT / "schema.graphql").read_text("utf-8"))
     typed = [*read_examples("guides/typed-graph.md"), *read_examples("guides/named-nodes.md")]
     typed += [*read_examples("guides/own-operations.md"), *read_examples("guides/extraction.md")]
-    typed += read_examples("tutorial.md")
+    typed += [*read_examples("tutorial.md"), *read_examples("guides/browser.md")]
     typed += [text for text in read_examples("guides/webhooks.md") if text.startswith("type ")]
     texts = [example.text for example in list_examples("graphql") if example.text not in typed]
     assert texts
