@@ -3,13 +3,15 @@
 - A key without an owner names an item of the caller, or of the owner of the new item that contains the reference.
 - An item of another principal needs its owner in the reference or, if the organization shares it, that domain.
 - Entities are a common vocabulary: if the owner has none with that name, the organization's is used.
-- If several items qualify, or only items of other owners, the reference is refused, with a list of them.
+- If several items qualify, or only items of other owners, the reference is refused, with a list of them. But
+  where a stream is expected, the organization's documents don't count unless the reference has that domain.
 """
 
 from collections.abc import Sequence
 from typing import NamedTuple, Protocol
 
 from engine.model.commands import Principal
+from engine.model.documents import read_document_details
 from engine.model.item_names import NameQuery, normalize_name
 from engine.model.key_scopes import holder_rank, scoped_key
 from engine.model.references import ItemReference
@@ -88,7 +90,12 @@ def resolve_reference(
             if item.domain == _ORGANIZATION
             and (reference.domain == _ORGANIZATION or (item.kind == "Entity" and not context.is_change))
         ]  # fmt: skip
-        if not matches and (foreign_items := [item for item in foreign_items if not item.retired]):
+        # A page that somebody adds to the handbook must not take the name of everybody's next conversation.
+        is_conversation = context.kinds == ("Stream",)
+        foreign_items = [
+            item for item in foreign_items if not (item.retired or (is_conversation and _is_shared_document(item)))
+        ]
+        if not matches and foreign_items:
             message = f"`{reference.text}` is not an item of `{owner}`, but of another owner"
             hint = _choice_hint("its owner, even if it is you", foreign_items)
             raise RefusedError(conflict("OTHER_OWNER", message, context.place, hint))
@@ -98,6 +105,10 @@ def resolve_reference(
         hint = _choice_hint("an owner, domain or kind", matches)
         raise RefusedError(conflict("AMBIGUOUS", message, context.place, hint))
     return matches[0] if matches else None
+
+
+def _is_shared_document(stream: ItemState) -> bool:
+    return stream.domain == _ORGANIZATION and bool(read_document_details(stream))
 
 
 def _without_former_holders(items: Sequence[ItemState], key: str) -> list[ItemState]:

@@ -75,6 +75,17 @@ def test_a_hit_is_found_by_its_headings_and_leads_to_its_file(ann, put):
     assert (item.metadata["source"], item.metadata["headings"][-1]) == ("refunds.md", "From the founder")
 
 
+def test_a_conversation_can_have_the_key_of_a_shared_document(memql_db, ann):
+    memql_db.put_document("fees", "# Fees\n\nA late book costs 20 cents a day.", domain="organization")
+    conversation = ann.conversation("fees")
+    assert conversation.messages() == []
+
+    ann.add("I have lost my library card.", conversation="fees")
+
+    assert len(conversation.messages()) == 1
+    assert "20 cents" in ann.context("What does a late book cost?").text
+
+
 def test_a_document_is_nobodys_speech(ann):
     ann.put_document("notes", POLICY + "\nI will send the report by Friday.")
     assert not ann.profile().text
