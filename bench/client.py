@@ -7,6 +7,7 @@ installed.
 """
 
 import argparse
+import fcntl
 import http.client
 import json
 import statistics
@@ -14,6 +15,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable
+from pathlib import Path
 from urllib.parse import urlsplit
 
 import memql
@@ -21,10 +23,12 @@ from bench.harness.measure import print_line, temporary_directory
 from memql.client import Database, operations
 
 CALLS_PER_RUN = 100
+LINGER_SECONDS = 3
+"""Long enough for the next program to begin."""
 FIRST_ANSWER = """
 import time, memql
 start = time.perf_counter()
-with memql.open({path!r}, settings={settings}) as db:
+with memql.open({path!r}, settings={settings}, linger={linger}) as db:
     opened = time.perf_counter()
     if {is_new}:
         db.user("ann").add("I am allergic to peanuts.")
@@ -64,17 +68,35 @@ def measure_import(runs: int) -> None:
 
 
 def measure_open(name: str, settings: dict[str, str], runs: int) -> None:
-    """Run a program that adds a message to a new directory and asks for a context, and then one that only asks."""
-    results: dict[str, list[list[float]]] = {"new": [], "existing": []}
+    """Run a program that adds a message to a new directory and asks for a context, then one that only asks, and then
+    that one again while the server of an earlier program lingers."""
+    new, existing, lingering = [], [], []
     for _ in range(runs):
         with temporary_directory() as path:
-            for state, rows in results.items():
-                program = FIRST_ANSWER.format(path=str(path), settings=settings, is_new=state == "new")
-                rows.append([float(each) for each in run_python("-c", program).split()])
-    for state, rows in results.items():
+            new.append(time_program(path, settings, is_new=True))
+            existing.append(time_program(path, settings))
+
+            time_program(path, settings, linger=LINGER_SECONDS)
+            lingering.append(time_program(path, settings))
+            wait_for_end_of_server(path)
+
+    cases = {"new directory": new, "existing directory": existing, "second script with linger": lingering}
+    for case, rows in cases.items():
         opened, answered, closed = map(statistics.median, zip(*rows, strict=True))
         times = f"{opened:.2f} s; to the first context {answered:.2f} s; close {closed:.2f} s"
-        print_line(f"open, {name}, {state} directory: {times}")
+        print_line(f"open, {name}, {case}: {times}")
+
+
+def time_program(path: Path, settings: dict[str, str], *, is_new: bool = False, linger: float = 0) -> list[float]:
+    """Return the seconds until the directory is open and until the first context, and those that closing takes."""
+    program = FIRST_ANSWER.format(path=str(path), settings=settings, is_new=is_new, linger=linger)
+    return [float(each) for each in run_python("-c", program).split()]
+
+
+def wait_for_end_of_server(path: Path) -> None:
+    """Wait until the server has released the directory, so that its end doesn't slow down the next run."""
+    with (path / "lock").open() as lock:
+        fcntl.flock(lock, fcntl.LOCK_SH)
 
 
 def measure_calls(db: Database, runs: int) -> None:

@@ -16,6 +16,8 @@ from typing import BinaryIO
 USERS_FILE = "users.lock"
 TEMPORARY_FILE = "temporary"
 _POLL_SECONDS = 0.05
+_LONG_POLL_SECONDS = 0.5
+"""Shorter than the start of a server, so that one whose directory was replaced has ended before the next one writes."""
 
 
 def try_lock(handle: int, *, is_exclusive: bool) -> bool:
@@ -72,19 +74,38 @@ def delete_if_temporary(directory: Path) -> None:
             shutil.rmtree(directory, ignore_errors=True)
 
 
-def wait_until_unused(directory: Path, seconds: float) -> None:
-    """Return when the directory has had no user for `seconds`. Nobody can join then until this process ends."""
+def wait_until_unused(directory: Path, seconds: float) -> bool:
+    """Return when the directory has had no user for `seconds`. Nobody can join then until this process ends.
+
+    Return False, and without waiting so long, if the directory is deleted, moved or replaced while a server lingers.
+    """
     import fcntl
 
-    handle = os.open(directory / USERS_FILE, os.O_RDWR | os.O_CREAT, 0o600)
+    path = directory / USERS_FILE
+    handle = os.open(path, os.O_RDWR | os.O_CREAT, 0o600)
     if not seconds:
         fcntl.flock(handle, fcntl.LOCK_EX)
-        return
-    used_at, joined_at = time.monotonic(), os.fstat(handle).st_mtime_ns
+        return True
+
+    used_at = time.monotonic()
+    joined_at = os.fstat(handle).st_mtime_ns
     while True:
+        if not _is_file_at(path, handle) and try_lock(handle, is_exclusive=True):
+            return False
+
         is_due = time.monotonic() - used_at >= seconds
         if is_due and os.fstat(handle).st_mtime_ns == joined_at and try_lock(handle, is_exclusive=True):
-            return
+            return True
+
         if os.fstat(handle).st_mtime_ns != joined_at or has_users(directory):
-            used_at, joined_at = time.monotonic(), os.fstat(handle).st_mtime_ns
-        time.sleep(_POLL_SECONDS if seconds < 10 else 1)
+            used_at = time.monotonic()
+            joined_at = os.fstat(handle).st_mtime_ns
+        time.sleep(_POLL_SECONDS if seconds < 10 else _LONG_POLL_SECONDS)
+
+
+def _is_file_at(path: Path, handle: int) -> bool:
+    """Return whether a path still leads to an open file."""
+    try:
+        return os.path.samestat(path.stat(), os.fstat(handle))
+    except (FileNotFoundError, NotADirectoryError):
+        return False

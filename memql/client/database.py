@@ -52,6 +52,7 @@ class AsyncDatabase(AsyncQueries):
         language_model: str | None = None,
         embedder: str | None = None,
         settings: Mapping[str, object] | None = None,
+        linger: float = 0,
         program: Sequence[str] | None = None,
         timeout: float = 60.0,
         typed_times: bool = False,
@@ -62,6 +63,9 @@ class AsyncDatabase(AsyncQueries):
         That server gets `settings`, such as `{"embedder": "none"}`. `program` is the command that starts `memql`; by
         default that of this installation, or else the one on PATH. Raise `UnavailableError` if it can't be started.
 
+        With `linger`, that server stays for so many seconds after its last program, so that the next one needn't wait
+        for a start. Until then it keeps its settings, and the directory is in use. A temporary directory ignores this.
+
         `language_model` is the setting of that name: "openai", "gemini" or "ollama", perhaps with a model, as in
         "ollama:qwen3:8b". The server sends messages to it, for facts and summaries. `tenant`, `timeout` and
         `typed_times` are those of `connect`.
@@ -70,7 +74,9 @@ class AsyncDatabase(AsyncQueries):
         downloads that model (480 MB), and the server embeds the existing texts in the background.
         """
         model = {name: value for name, value in (("language_model", language_model), ("embedder", embedder)) if value}
-        server = LocalServer(path, to_options({**PRIVATE_SETTINGS, **(settings or {}), **model}), program=program)
+        options = to_options({**PRIVATE_SETTINGS, **(settings or {}), **model})
+        server = LocalServer(path, options, program=program, linger=linger)
+
         connection = AsyncConnection(server, tenant=tenant, timeout=timeout)
         connection.state.has_typed_times = typed_times
         connection.after_start.append(connection.warn_of_missing_models)

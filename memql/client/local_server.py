@@ -9,6 +9,7 @@ which therefore lasts until both have left.
 from __future__ import annotations
 
 import json
+import math
 import os
 import shutil
 import socket
@@ -90,6 +91,13 @@ class LocalServer:
             raise _refuse("PLATFORM_UNSUPPORTED", "the server does not run on Windows", hint)
         if directory == "":  # Such as a variable that is not set. The data would be deleted at the end.
             raise ValueError("the path is empty; name a directory, or pass no path for a temporary one")
+        if isinstance(linger, bool) or not isinstance(linger, int | float):
+            raise TypeError(f"`linger` is a number of seconds, such as 60, and not {linger!r}")
+        if not 0 <= linger < math.inf:
+            raise ValueError(f"`linger` must be 0 or more seconds, and finite, but is {linger}")
+        if directory is None:  # No later program could use its server, and closing has to delete it.
+            linger = 0
+
         self.directory = Path(directory or tempfile.mkdtemp(prefix="memql-")).expanduser().absolute()
         self._options = ["--set=log_level=warning", *options, "--set=processes=1", f"--until-unused={linger}"]
         self._program = program
@@ -120,7 +128,8 @@ class LocalServer:
                 raise _refuse("DATA_UNUSABLE", message, "check the path and its permissions") from None
 
     def close(self) -> None:
-        """Stop using the server. The last user waits until it has ended, so that the files can be copied or deleted."""
+        """Stop using the server. Unless it lingers, the last user waits until it has ended, so that the files can be
+        copied or deleted."""
         self._finalizer()
 
     def _find_or_start(self, while_starting: Callable[[], object] | None) -> Address:

@@ -169,8 +169,9 @@ def serve(
 def _stop_when_unused(directory: Path, seconds: float) -> None:
     from memql.directory_users import wait_until_unused
 
-    wait_until_unused(directory, seconds)
-    os.kill(os.getpid(), signal.SIGTERM)
+    has_directory = wait_until_unused(directory, seconds)
+    # Closing a tenant writes checkpoints, which must not get into another directory with the same path.
+    os.kill(os.getpid(), signal.SIGTERM if has_directory else signal.SIGKILL)
 
 
 def _end_process(directory: Path) -> None:

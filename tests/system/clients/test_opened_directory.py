@@ -135,6 +135,44 @@ def test_a_server_may_linger(tmp_path):
     wait_until(lambda: is_free(tmp_path))
 
 
+def test_the_next_program_uses_a_server_that_lingers(tmp_path):
+    with memql.open(tmp_path, linger=600, settings=SETTINGS, program=forked_program()) as first:
+        first.user("ann").remember("tea")
+    try:
+        # This program could start no server.
+        with memql.open(tmp_path, program=["false"]) as second:
+            assert [memory.text for memory in second.user("ann").memories()] == ["tea"]
+        assert not is_free(tmp_path)
+    finally:
+        os.kill(read_server_pid(tmp_path), signal.SIGTERM)
+    wait_until(lambda: is_free(tmp_path))
+
+
+def test_a_server_that_lingers_leaves_a_new_directory_at_its_path_alone(tmp_path):
+    directory = tmp_path / "memory"
+    with memql.open(directory, linger=600, settings=SETTINGS, program=forked_program()) as db:
+        db.user("ann").remember("tea")
+
+    moved = directory.rename(tmp_path / "moved")
+    directory.mkdir()
+    wait_until(lambda: is_free(moved))
+    assert not [path for path in directory.rglob("*") if "checkpoint" in path.name]
+    with open_directory(moved) as db:
+        assert [memory.text for memory in db.user("ann").memories()] == ["tea"]
+
+
+def test_the_server_of_a_temporary_directory_does_not_linger():
+    with memql.open(linger=600, settings=SETTINGS, program=forked_program()) as db:
+        db.user("ann").remember("tea")
+    assert not db.path.exists()
+
+
+@pytest.mark.parametrize("linger", [-1, float("nan"), float("inf"), True, "60", None])
+def test_linger_must_be_a_number_of_seconds(tmp_path, linger):
+    with pytest.raises((TypeError, ValueError), match="`linger`"):
+        memql.open(tmp_path, linger=linger, program=["false"])
+
+
 def test_failures_name_their_cause(tmp_path, monkeypatch):
     with pytest.raises(UnavailableError, match=r"(?s)did not start.*embeder.*SERVER_NOT_STARTED"):
         open_directory(tmp_path, embeder="none")
