@@ -14,6 +14,7 @@ import pytest
 
 from tests.harness.repository import ROOT
 from tests.harness.waiting import MAX_SECONDS
+from training.check import TRAININGS
 
 # Tools of every Unix that the script uses. Python is not among them.
 TOOLS = "awk cat chmod cksum cmp cp cut date dirname du find grep head mkdir mv rm sed sh sort tail tee touch".split()
@@ -37,6 +38,7 @@ def clone(tmp_path: Path) -> Path:
     folder = tmp_path / "a clone"
     folder.mkdir()
     shutil.copy(ROOT / "run", folder)
+    shutil.copytree(ROOT / "scripts", folder / "scripts")
     for lock in LOCKS:
         (folder / lock).write_text(MISSING_PACKAGE)
     return folder
@@ -82,6 +84,23 @@ def test_help_works_without_python(clone: Path, tools: Path) -> None:
     assert result.returncode == 0
     assert "./run test" in result.stdout
     assert not (clone / ".venv").exists()
+
+
+def test_trainings_are_listed_only_for_developers() -> None:
+    usage = subprocess.check_output([ROOT / "run", "help"], text=True)
+    assert "./run train" not in usage
+    assert "./run help dev" in usage
+
+    development_usage = subprocess.check_output([ROOT / "run", "help", "dev"], text=True)
+    trainings = {each.command.split()[1] for each in TRAININGS.values() if each.command.startswith("train ")}
+    assert trainings <= set(development_usage.partition("The names are:")[2].split())
+
+
+def test_unknown_training_is_refused_with_the_known_ones() -> None:
+    result = subprocess.run([ROOT / "run", "train", "vectors"], capture_output=True, text=True, check=False)
+    assert result.returncode == 1
+    assert "there is no training 'vectors'" in result.stderr
+    assert " reader " in result.stderr
 
 
 def test_missing_python_is_reported_with_instructions(clone: Path, tools: Path) -> None:
