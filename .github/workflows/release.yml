@@ -1,4 +1,4 @@
-# Publish the version that a tag names. "Record a release" in CONTRIBUTING.md lists what a maintainer must set up first.
+# Publish the version that a tag names. docs/internals/releasing.md lists what a maintainer must set up first.
 # The jobs that may publish packages only download what other jobs have built, so no build tool runs with their rights.
 name: Release
 
