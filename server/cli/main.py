@@ -17,19 +17,31 @@ import typer
 from server import __version__
 from server.cli.options import Command, expand_options
 
-MEMORY, QUERY_FILES, SETUP, MAINTENANCE = "Memory", "Queries in files, and typed clients", "Setup", "Maintenance"
+FIRST_STEPS = "First steps"
+"""The ten commands that a newcomer needs. A further one has to take the place of one of these."""
+MEMORY = "Memory"
+QUERY_FILES = "Queries in files, and typed clients"
+SETUP = "Setup"
+MAINTENANCE = "Maintenance"
 
 COMMANDS: tuple[tuple[str, str, str], ...] = (
-    (MEMORY, "serve", "serve.serve"),
-    (MEMORY, "import", "import_.import_files"),
-    (MEMORY, "sync-table", "sync_table.sync_table"),
+    (FIRST_STEPS, "setup", "setup.set_up"),
+    (FIRST_STEPS, "serve", "serve.serve"),
+    (FIRST_STEPS, "import", "import_.import_files"),
+    (FIRST_STEPS, "search", "search.search"),
+    (FIRST_STEPS, "context", "context.print_context"),
+    (FIRST_STEPS, "show", "show.show"),
+    (FIRST_STEPS, "query", "query.query"),
+    (FIRST_STEPS, "doctor", "doctor.doctor"),
+    (FIRST_STEPS, "sync-table", "sync_table.sync_table"),
+    (FIRST_STEPS, "typedefs infer", "typedefs.infer_typedefs"),
+    (FIRST_STEPS, "typedefs apply", "typedefs.apply_typedefs"),
+    (FIRST_STEPS, "typedefs show", "typedefs.show_typedefs"),
+    (FIRST_STEPS, "typedefs schema", "typedefs.print_app_schema"),
+    (FIRST_STEPS, "typedefs remove", "typedefs.remove_typedefs"),
     (MEMORY, "export", "export.export"),
-    (MEMORY, "search", "search.search"),
-    (MEMORY, "context", "context.print_context"),
     (MEMORY, "evaluate", "evaluate.evaluate"),
-    (MEMORY, "show", "show.show"),
     (MEMORY, "streams", "streams.list_streams"),
-    (MEMORY, "query", "query.query"),
     (MEMORY, "shell", "shell.shell.shell"),
     (MEMORY, "mcp", "mcp.serve_mcp"),
     (MEMORY, "hook", "hook.run_hook"),
@@ -50,18 +62,12 @@ COMMANDS: tuple[tuple[str, str, str], ...] = (
     (MEMORY, "retention list", "retention.list_rules"),
     (MEMORY, "retention apply", "retention.apply_rules"),
     (MEMORY, "retention remove", "retention.remove_rule"),
-    (QUERY_FILES, "typedefs infer", "typedefs.infer_typedefs"),
-    (QUERY_FILES, "typedefs apply", "typedefs.apply_typedefs"),
-    (QUERY_FILES, "typedefs show", "typedefs.show_typedefs"),
-    (QUERY_FILES, "typedefs schema", "typedefs.print_app_schema"),
-    (QUERY_FILES, "typedefs remove", "typedefs.remove_typedefs"),
     (QUERY_FILES, "check", "codegen.check"),
     (QUERY_FILES, "fmt", "codegen.fmt"),
     (QUERY_FILES, "describe", "codegen.describe"),
     (QUERY_FILES, "codegen", "codegen.codegen"),
     (QUERY_FILES, "catalog", "catalog.catalog"),
     (QUERY_FILES, "schema", "schema.print_schema"),
-    (SETUP, "setup", "setup.set_up"),
     (SETUP, "settings", "settings.print_settings"),
     (SETUP, "attach", "attach.attach"),
     (SETUP, "keys create", "keys.create_key"),
@@ -87,7 +93,6 @@ COMMANDS: tuple[tuple[str, str, str], ...] = (
     (SETUP, "parser try", "parser.try_parser"),
     (SETUP, "model try", "model.try_model"),
     (SETUP, "model measure", "model.measure_model"),
-    (MAINTENANCE, "doctor", "doctor.doctor"),
     (MAINTENANCE, "backup", "backup.backup"),
     (MAINTENANCE, "restore", "restore.restore"),
     (MAINTENANCE, "tenants list", "tenants.list_tenants"),
