@@ -30,7 +30,7 @@ def check_labels(context: BindingContext, labels: ast.LabelExpression, *, allows
     known_names = (*context.catalog.kinds, *sorted(context.catalog.labels.union(plain_labels)))
     for label in _labels_in(labels):
         if label.name not in known_names:
-            hint = _list_types(context) or _list_names(known_names, "declareKind, declareLabel")
+            hint = _list_types(context) or _list_names(known_names, "applyTypedefs, declareLabel")
             hint += "" if allows_plain else "; CREATE takes any label"
             context.add_unknown_name(
                 "Q101", f"label `{label.name}`", label.name, label.span, known_names, hint, allows_plain=allows_plain

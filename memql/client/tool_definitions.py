@@ -178,7 +178,8 @@ REWORDINGS = {
     "with `waitForMemories: true`, the search waits for the others": "search again in a moment for the others",
     NAME_HINT: "",
     "a minimum relevance of 0": "`min_relevance` 0",
-    "; others can be declared: declareKind, declareLabel": "",
+    "; others can be declared: applyTypedefs, declareLabel": "",
+    "; others can be declared: declareKind, declareLabel": "",  # Servers before 0.8.0 say this.
     "; others can be declared: declareRelationKind": "",
     "indexes are automatic; declare names with the mutations declareKind and declareProperty": "indexes are automatic",
 }

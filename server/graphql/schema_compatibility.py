@@ -34,6 +34,8 @@ from graphql import (
 
 REASON = re.compile(r"removed after (\d{4}-\d{2}-\d{2}); use \S")
 """The format of a deprecation's reason: the date until which the name is supported, and its replacement."""
+_LASTING_REASON = re.compile(r"keeps working; use \S")
+"""The format for a name that is never removed, and therefore has no date."""
 _REMOVABLE_NODES = (FieldDefinitionNode, InputValueDefinitionNode, EnumValueDefinitionNode)
 
 
@@ -48,7 +50,7 @@ def find_breaks(released_schema: str, current_schema: str, today: date) -> list[
 
 
 def find_undated_deprecations(schema: str) -> list[str]:
-    """Return the deprecations whose reason has no valid date or no replacement."""
+    """Return the deprecations whose reason has no replacement, or has no valid date and doesn't say that it stays."""
     deprecations: list[str] = []
     visit(parse(schema), _UndatedDeprecationFinder(deprecations))
     return deprecations
@@ -79,8 +81,11 @@ class _UndatedDeprecationFinder(Visitor):
         if not isinstance(node, _REMOVABLE_NODES):
             return
         reason = _deprecation_reason(node.directives or ())
+        if not reason or _LASTING_REASON.search(reason):
+            return
+
         match = REASON.search(reason)
-        if reason and (match is None or _parse_date(match[1]) == date.max):
+        if match is None or _parse_date(match[1]) == date.max:
             self._deprecations.append(f"{node.name.value}: {reason}")
 
 

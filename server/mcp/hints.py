@@ -1,6 +1,6 @@
 """Reword the server's errors and notices for a language model, which can only call the tools.
 
-A hint such as "declare it with `declareKind`" would make it try a tool that doesn't exist.
+A hint such as "declare it with `declareLabel`" would make it try a tool that doesn't exist.
 """
 
 import re

@@ -218,6 +218,7 @@ export const REWORDINGS = {
   "with `waitForMemories: true`, the search waits for the others": "search again in a moment for the others",
   "; name the entity that does": "",
   "a minimum relevance of 0": "`min_relevance` 0",
+  "; others can be declared: applyTypedefs, declareLabel": "",
   "; others can be declared: declareKind, declareLabel": "",
   "; others can be declared: declareRelationKind": "",
   "indexes are automatic; declare names with the mutations declareKind and declareProperty": "indexes are automatic"

@@ -300,19 +300,21 @@ class Query:
     )
     graph: Graph = strawberry.field(
         resolver=read_graph,
-        description="A part of the tenant's graph with positions for a picture. The same request places the same nodes "
-        "at the same positions, and what was recorded since beside them.",
+        description="For the web console: a part of the tenant's graph with positions for a picture. The same request "
+        "places the same nodes at the same positions, and what was recorded since beside them.",
         directives=[Cost(weight=500, multipliers=["maxNodes"], assumed_size=DEFAULT_NODES)],
     )
     co_mention_sentences: CoMentionSentences = strawberry.field(
         resolver=read_co_mention_sentences,
-        description="The sentences that name two entities together, such as the ends of one of a graph's `coMentions`.",
+        description="For the web console: the sentences that name two entities together, such as the ends of one of a "
+        "graph's `coMentions`.",
         directives=[Cost(weight=100, multipliers=["first"], assumed_size=20)],
     )
     embedding_map: EmbeddingMap = strawberry.field(
         resolver=read_embedding_map,
-        description="Memories with positions by the similarity of their embeddings, and a question and its hits among "
-        "them. It doesn't count as use. Without an embedder, the map is empty and `notices` says so.",
+        description="For the web console: memories with positions by the similarity of their embeddings, and a "
+        "question and its hits among them. It doesn't count as use. Without an embedder, the map is empty and "
+        "`notices` says so.",
         directives=[Cost(weight=500, multipliers=["maxNodes"], assumed_size=DEFAULT_NODES)],
     )
     shortest_paths: list[ItemPath] = strawberry.field(
@@ -369,7 +371,8 @@ class Query:
         directives=[Cost(weight=20, multipliers=["first"], assumed_size=20)],
     )
     user_node_ids: list[strawberry.ID] = strawberry.field(
-        resolver=read_user_node_ids, description="The IDs of the nodes that stand for you, by `@user`."
+        resolver=read_user_node_ids,
+        description="For the web console: the IDs of the nodes that stand for you, by `@user`.",
     )
     users: UserList = strawberry.field(
         resolver=read_users,
@@ -405,12 +408,12 @@ class Query:
     )
     memql_check: assist.MemqlCheckResult = strawberry.field(
         resolver=assist.check_query,
-        description="Finds the errors and warnings in a query, without running it.",
+        description="For editors: finds the errors and warnings in a query, without running it.",
         directives=[Cost(weight=5)],
     )
     memql_complete: list[assist.MemqlCompletion] = strawberry.field(
         resolver=assist.complete_query,
-        description="Suggests how to complete a query at the cursor, the likeliest first.",
+        description="For editors: suggests how to complete a query at the cursor, the likeliest first.",
         directives=[Cost(weight=5)],
     )
     memql_describe: Any = strawberry.field(
@@ -428,13 +431,13 @@ class Query:
     )
     memql_word: assist.MemqlWord | None = strawberry.field(
         resolver=assist.describe_word,
-        description="Documentation of the word at the cursor of a query; null if there is none.",
+        description="For editors: documentation of the word at the cursor of a query; null if there is none.",
         directives=[Cost(weight=5)],
     )
     memql_format: str | None = strawberry.field(
         resolver=assist.format_query,
-        description="The query with a line for each clause and the usual spacing. Its meaning and comments stay the "
-        "same. Null if it has a syntax error, or a comment within a clause.",
+        description="For editors: the query with a line for each clause and the usual spacing. Its meaning and "
+        "comments stay the same. Null if it has a syntax error, or a comment within a clause.",
         directives=[Cost(weight=5)],
     )
     catalog: Catalog = strawberry.field(

@@ -80,6 +80,8 @@ class MutationEntry:
     """Descriptions of the fields that need another one than `FIELD_DESCRIPTIONS` has."""
     scope: Scope = Scope.WRITE
     cost: Cost = field(default_factory=lambda: Cost(weight=10))
+    deprecation: str | None = None
+    """What to use instead, in a format of server/graphql/schema_compatibility.py."""
 
     @property
     def type_prefix(self) -> str:
@@ -329,6 +331,7 @@ MUTATIONS: Sequence[MutationEntry] = (
             "text": "Name of the property that full-text and semantic search use. Default: none.",
         },
         scope=Scope.ADMIN,
+        deprecation="It keeps working; use `applyTypedefs` to define types for your own data.",
     ),
     MutationEntry(
         "declareRelationKind", DeclareRelationKind, "Declares a kind of relation.",

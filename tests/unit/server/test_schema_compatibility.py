@@ -96,6 +96,7 @@ def test_deprecation_needs_a_date_and_a_replacement() -> None:
         "b: No longer supported",
     ]
     assert find_undated_deprecations('type Query { a: Int @deprecated(reason: "removed after 2027-13-40; use b") }')
+    assert not find_undated_deprecations('type Query { a: Int @deprecated(reason: "It keeps working; use b") }')
     assert find_undated_deprecations(RELEASED) == find_undated_deprecations(schema_text()) == []
 
 

@@ -128,7 +128,8 @@ def _create_item(view: DecisionView, command: NewItem, principal: Principal) -> 
     if is_plain := name == PLAIN_KIND:
         validator.check_plain_permission(principal)
     elif kind is None and not (view.catalog.open and NAME.match(name)):
-        hint = suggest_name(name, view.catalog.kinds) or "declare it with `declareKind`"
+        alternative = "for your own data, define a type with `applyTypedefs`, and write its nodes with the typed API"
+        hint = suggest_name(name, view.catalog.kinds) or alternative
         raise RefusedError(invalid("UNKNOWN_KIND", f"no kind `{name[:80]}`", "kind", hint))
     owner = _choose_owner(view, command, name, principal)
     declared_properties = _find_declarations(view, name, command.labels)
