@@ -17,7 +17,7 @@ import numpy as np
 from bench.harness.measure import temporary_directory
 from bench.inputs.files import Entry, read_entries
 from bench.passages import has_evidence, open_documents
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
 from engine.database.search import weights as module
 from engine.database.search.ranking import Fusion

@@ -10,7 +10,7 @@ from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.record_log import RecordLog
 from engine.database.journal.recovery import JournalDamage
 from engine.database.projections.columns.adjacency import Adjacency
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
 from engine.database.write.commit_thread import CommitThread
 from engine.database.write.committer import Committer
 from engine.environment import Environment

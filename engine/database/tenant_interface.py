@@ -11,7 +11,7 @@ from engine.database.projections.columns.adjacency import Adjacency
 from engine.database.projections.columns.grants import Grants
 from engine.database.projections.columns.rights import Rights
 from engine.database.projections.columns.statistics import StatisticsCollector
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
 from engine.database.read.read_options import LATEST, ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.database.read.search_counts import SearchCounts

@@ -16,7 +16,8 @@ from cachetools import LRUCache
 from engine.database.journal.journal import Journal
 from engine.database.journal.record_log import NOT_OWNER
 from engine.database.projections.columns.grants import Grants
-from engine.database.projections.columns.visibility import Columns, visible_owners
+from engine.database.projections.columns.version_columns import Columns
+from engine.database.projections.columns.visibility import visible_owners
 from engine.database.projections.worker import ProjectionWorker
 from engine.database.read.read_options import ReadOptions
 from engine.limits import Limits

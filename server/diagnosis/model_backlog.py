@@ -12,7 +12,8 @@ from engine.database.journal.directory_lock import find_holder
 from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import JOURNAL_READ_ERRORS
 from engine.database.journal.salvage import JOURNAL_FILE, connect_read_only
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
+from engine.database.projections.columns.visibility import create_scope
 from engine.memory.lifecycle.batch import WORKER
 from engine.memory.lifecycle.reading_backlog import BackfillEstimator, count_waiting, list_unread
 from engine.memory.llm.model_extractor import ModelFactExtractor
@@ -56,7 +57,7 @@ def _check_tenant(directory: Path, extractor: ModelFactExtractor, batch_size: in
     with closing(connect_read_only(directory / JOURNAL_FILE)) as db:
         db.execute("BEGIN")  # One snapshot, while a server writes.
         index, (position,) = ItemIndex(db), db.execute("SELECT coalesce(max(position), 0) FROM records").fetchone()
-        scope = Columns(index, position).scope(position, WORKER, None)
+        scope = create_scope(Columns(index, position), position, WORKER, None)
         waiting = count_waiting(scope, SystemClock().now())
         unread = BackfillEstimator(scope, index, load_catalog(index), extractor).estimate(
             list_unread(scope), batch_size

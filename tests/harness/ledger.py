@@ -10,7 +10,7 @@ from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import Journal
 from engine.database.journal.recovery import JournalDamage, open_journal
 from engine.database.projections.columns.adjacency import Adjacency
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
 from engine.database.write.committer import Committer
 from engine.environment import Environment
 from engine.limits import Limits

@@ -17,7 +17,7 @@ from engine.database.journal.salvage import JOURNAL_FILE, connect_read_only, rea
 from engine.database.projections.columns import column_writer
 from engine.database.projections.columns.array_file import map_arrays
 from engine.database.projections.columns.column_file import ColumnFiles
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import Principal

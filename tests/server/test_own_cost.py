@@ -37,7 +37,7 @@ def trace_passes(tenant):
             frame, places = sys._getframe(), []
             while frame := frame.f_back:
                 path = frame.f_code.co_filename.removeprefix(f"{ROOT}/")
-                if path.startswith(("engine", "server")) and not path.endswith("visibility.py"):
+                if path.startswith(("engine", "server")) and not path.endswith(("version_columns.py", "visibility.py")):
                     places.append(f"{path}:{frame.f_lineno}")
             passes[" < ".join(places[:2])] += 1
         return value.view(np.ndarray)

@@ -23,7 +23,7 @@ from sklearn.linear_model import LogisticRegression
 from bench.harness.measure import temporary_directory
 from bench.inputs.files import Entry, read_entries
 from bench.passages import MIN_SHARE, RUN_LETTERS, open_documents
-from engine.database.projections.columns.visibility import Mask
+from engine.database.projections.columns.version_columns import Mask
 from engine.database.read.read_view import ReadView
 from engine.database.search import weights as module
 from engine.database.search.ranking import ZSUM, Ranking

@@ -12,7 +12,7 @@ from typing import Literal, NamedTuple, TypeAlias
 import numpy as np
 
 from engine.database.analytics.periods import PeriodRequest
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
 from engine.database.read.search_counts import QUARTER_HOUR, SearchCounts
 from memql.catalog.catalog import ANSWER_KIND

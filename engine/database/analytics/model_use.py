@@ -8,7 +8,7 @@ import orjson
 from engine.database.analytics.activity import DatedItems
 from engine.database.analytics.periods import Period
 from engine.database.projections.columns.properties import INTEGER, STRING, PropertyColumn
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
 from engine.model.events import StateFolded
 from memql.catalog.catalog import FEEDBACK, RUN_KIND

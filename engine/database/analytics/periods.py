@@ -6,7 +6,7 @@ from typing import Literal, TypeAlias, get_args
 import numpy as np
 from numpy.typing import NDArray
 
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.limits import Limits
 from engine.runtime.refusals import RefusedError
 from memql.errors import Problem, Reason, Refusal, invalid

@@ -12,7 +12,7 @@ from engine.database.journal.record_rows import RECORD_COLUMNS, unpack_record
 from engine.database.journal.recovery import JournalDamage, open_journal
 from engine.database.journal.salvage import JOURNAL_FILE, connect_read_only
 from engine.database.projections.columns.adjacency import Adjacency
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
 from engine.database.write.committer import Committer
 from engine.environment import Environment
 from engine.model.catalog_commands import ChangeTeam

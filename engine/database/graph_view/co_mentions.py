@@ -12,7 +12,7 @@ import numpy as np
 from engine.database.graph_view.layout import Weights
 from engine.database.graph_view.named_sentences import NamedSentence, read_named_sentences
 from engine.database.projections.columns.end_index import find_sorted
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.read.read_view import ReadView
 from engine.model.state import ItemState
 

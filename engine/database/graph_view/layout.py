@@ -15,7 +15,7 @@ from typing import TypeAlias
 import numpy as np
 from numpy.typing import NDArray
 
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 
 Positions: TypeAlias = NDArray[np.complex128]
 Weights: TypeAlias = NDArray[np.float64]

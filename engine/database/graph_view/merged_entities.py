@@ -7,7 +7,7 @@ import numpy as np
 
 from engine.database.graph_view.layout import Links
 from engine.database.graph_view.subgraph import Subgraph
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
 
 

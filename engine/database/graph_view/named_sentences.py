@@ -8,7 +8,7 @@ from itertools import pairwise
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
 from engine.model.documents import is_section, read_body
 from engine.model.state import ItemState

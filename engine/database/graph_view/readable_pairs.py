@@ -3,7 +3,7 @@
 import numpy as np
 
 from engine.database.graph_view.co_mentions import Pairs, rank_in_groups
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 
 _MAX_PROMINENCE = 20
 """An entity's memories plus the weights of its pairs count up to this, or hubs would fill the picture."""

@@ -10,7 +10,7 @@ from engine.database.graph_view.co_mentions import NO_PAIRS, CoMentions, Pairs, 
 from engine.database.graph_view.layout import Links
 from engine.database.graph_view.readable_pairs import choose_entities, choose_lines
 from engine.database.projections.columns.adjacency import Direction, RelationSteps
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.query.item_queries.adopted_nodes import select_kinds
 from engine.database.read.read_view import ReadView
 from memql.catalog.adoption import list_declared_kinds

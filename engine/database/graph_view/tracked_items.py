@@ -7,7 +7,7 @@ import numpy as np
 
 from engine.database.graph_view.layout import Links
 from engine.database.graph_view.subgraph import GraphRequest, Subgraph, select_subgraph
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.lookup import find_entities
 from engine.database.read.read_view import ReadView
 from engine.database.read.tracked_items import list_own_versions, read_sentence_links, read_tracked_items

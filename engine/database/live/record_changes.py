@@ -6,7 +6,7 @@ from typing import Any
 
 from engine.database.journal.item_index import ItemIndex
 from engine.database.projections.columns.adjacency import Adjacency
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
 from engine.model.events import (
     DependentsFollowed,
     ItemErased,

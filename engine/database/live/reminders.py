@@ -12,7 +12,7 @@ from typing import NamedTuple
 import numpy as np
 
 from engine.database.live.delivery_queue import Cursor
-from engine.database.projections.columns.visibility import isin_codes
+from engine.database.projections.columns.version_columns import isin_codes
 from engine.database.query.queries import run
 from engine.database.read.read_options import ReadOptions
 from engine.database.tenant_interface import TenantInterface

@@ -5,7 +5,7 @@ from typing import Any
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask
+from engine.database.projections.columns.version_columns import Mask
 from engine.database.read.read_view import ReadView
 from memql.invalidation.matching import Footprint
 from memql.types.values import FOREVER

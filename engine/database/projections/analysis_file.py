@@ -18,7 +18,7 @@ import structlog
 
 from engine.database.journal.journal import Journal
 from engine.database.journal.page_scrubber import PageScrubber
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
 from engine.database.projections.texts.documents import audience_of
 
 log = structlog.get_logger(__name__)

@@ -27,7 +27,7 @@ from engine.database.projections.columns.properties import (
     PropertyColumn,
 )
 from engine.database.projections.columns.shared_access import isin_sorted
-from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
+from engine.database.projections.columns.version_columns import Mask, Numbers, isin_codes
 from engine.database.query.lazy_values import LazyGraph
 from memql.ir import Variable
 from memql.types.comparison import group_key

@@ -15,7 +15,7 @@ from typing import TypeAlias, TypeVar
 import numpy as np
 
 from engine.database.projections.columns.properties import ABSENT, LABELS, NOT_STORED
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.query.execution import QueryExecution
 from engine.database.read.draft_view import DraftView
 from engine.database.read.read_view import ReadView

@@ -7,7 +7,7 @@ from typing import NamedTuple, Self
 import numpy as np
 
 from engine.database.projections.columns.key_index import KeyIndex, hash_keys
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.read.draft_view import DraftView
 from engine.database.read.read_view import ReadView
 from engine.model.statement_reads import NodeLookup

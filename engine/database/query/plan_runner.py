@@ -8,7 +8,7 @@ from typing import Any, TypeVar, cast
 import numpy as np
 
 from engine.database.projections.columns.end_index import sort_order
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.query.batch import (
     FIRST_BATCH_ROWS,
     OUTER_ROW_BASE,

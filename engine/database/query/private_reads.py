@@ -12,7 +12,7 @@ from typing import Any
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask
+from engine.database.projections.columns.version_columns import Mask
 from engine.database.query.queries import matching_items
 from engine.database.read.private_changes import are_private
 from engine.database.read.read_view import ReadView

@@ -13,7 +13,7 @@ from typing import Any
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.query.batch import FIRST_BATCH_ROWS, MAX_BATCH_ROWS, Batch, Nodes, dense_ids_of
 from engine.database.query.columns.column_filters import COLUMN_PROPERTIES
 from engine.database.query.execution import QueryExecution

@@ -13,7 +13,7 @@ from typing import Literal, NamedTuple, TypeAlias
 import numpy as np
 
 from engine.database.projections.columns.adjacency import RelationSteps
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.lineage import find_version_read
 from engine.database.read.node_sources import (
     LABEL_PREFIX,

@@ -14,7 +14,7 @@ import orjson
 
 from engine.database.journal.journal import require_intact
 from engine.database.journal.provenance import read_chained_records
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.read.private_changes import are_private, are_private_relations, remove_copied_changes
 from engine.database.read.read_view import ReadView
 from engine.model.events import (

@@ -12,7 +12,8 @@ from typing import Any
 import numpy as np
 
 from engine.database.projections.columns.shared_access import SharedAccess, unite
-from engine.database.projections.columns.visibility import Rows, Scope
+from engine.database.projections.columns.version_columns import Rows
+from engine.database.projections.columns.visibility import Scope
 from engine.database.read.read_view import ReadView
 from engine.model.state import ItemState, RelationState
 

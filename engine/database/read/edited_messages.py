@@ -6,7 +6,7 @@ time, so by time and root the edit of the first would come after the last.
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
 
 

@@ -2,7 +2,7 @@
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.read.read_view import ReadView
 from engine.model.grant import read_grant
 from engine.model.state import ItemState

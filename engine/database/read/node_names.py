@@ -13,7 +13,7 @@ from typing import NamedTuple, TypeAlias
 import numpy as np
 
 from engine.database.journal.item_index import ItemIndex
-from engine.database.projections.columns.visibility import Columns, Numbers, isin_codes
+from engine.database.projections.columns.version_columns import Columns, Numbers, isin_codes
 from engine.model.state import ItemState
 from engine.text.names.forms import Name
 from engine.text.names.index import NameIndex

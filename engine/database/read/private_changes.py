@@ -5,7 +5,7 @@ from dataclasses import replace
 import numpy as np
 
 from engine.database.projections.columns.adjacency import Adjacency
-from engine.database.projections.columns.visibility import Columns, Mask, Numbers
+from engine.database.projections.columns.version_columns import Columns, Mask, Numbers
 from engine.model import events as ev
 from engine.model.record_format import Record
 from memql.catalog.catalog import RUN_KIND

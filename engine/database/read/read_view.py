@@ -19,7 +19,8 @@ from engine.database.projections.columns.grants import Grants
 from engine.database.projections.columns.key_index import KeyIndexes
 from engine.database.projections.columns.plain_names import PlainNameCollector
 from engine.database.projections.columns.property_cache import PropertyColumns
-from engine.database.projections.columns.visibility import Mask, Numbers, Scope, visible_owners
+from engine.database.projections.columns.version_columns import Mask, Numbers
+from engine.database.projections.columns.visibility import Scope, visible_owners
 from engine.database.projections.stores import Stores
 from engine.database.projections.texts.property_text import PropertyTextIndex
 from engine.database.projections.texts.word_query import WordQuery

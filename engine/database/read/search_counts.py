@@ -18,7 +18,7 @@ import structlog
 from cachetools import TTLCache
 
 from engine.database.journal.salvage import JOURNAL_FILE, connect_read_only
-from engine.database.projections.columns.visibility import Columns, Numbers
+from engine.database.projections.columns.version_columns import Columns, Numbers
 from engine.limits import Limits
 from engine.runtime.clock import Clock
 from engine.runtime.refusals import RefusedError

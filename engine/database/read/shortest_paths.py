@@ -7,7 +7,7 @@ from itertools import islice
 import numpy as np
 
 from engine.database.projections.columns.adjacency import Direction
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
 
 

@@ -4,7 +4,8 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers, Scope
+from engine.database.projections.columns.version_columns import Numbers
+from engine.database.projections.columns.visibility import Scope
 
 
 @dataclass(frozen=True, slots=True)

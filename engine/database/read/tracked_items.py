@@ -7,7 +7,8 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers, Scope
+from engine.database.projections.columns.version_columns import Mask, Numbers
+from engine.database.projections.columns.visibility import Scope
 from engine.database.read.edited_messages import rank_memories
 from engine.database.read.read_view import ReadView
 from engine.model.state import ItemState, RelationState

@@ -14,7 +14,7 @@ from typing import Any, Generic, TypeAlias, TypeVar
 from cachetools import LRUCache
 
 from engine.database.journal.journal import JournalError
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Record
 from engine.model.state import NEVER, ItemState, RelationState, create_item_state

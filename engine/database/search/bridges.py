@@ -11,7 +11,7 @@ from typing import Literal
 import numpy as np
 from numpy.typing import NDArray
 
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.projections.texts.terms import tokenize, tokenize_query
 from engine.database.read.read_view import ReadView
 from engine.database.search.graph_proximity import Chains, measure_rarity

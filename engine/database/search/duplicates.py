@@ -8,7 +8,7 @@ from collections.abc import Callable, Sequence
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, isin_codes
+from engine.database.projections.columns.version_columns import Mask, isin_codes
 from engine.database.projections.texts.documents import Hits
 from engine.database.read.read_view import ReadView
 from engine.database.search.question_parser import Question

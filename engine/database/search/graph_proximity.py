@@ -18,7 +18,7 @@ from numpy.typing import NDArray
 
 from engine.database.projections.columns.adjacency import RelationSteps
 from engine.database.projections.columns.end_index import find_sorted
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.read.read_view import ReadView
 from engine.database.search.ranking import Way
 from engine.runtime.refusals import RefusedError

@@ -10,7 +10,8 @@ from functools import partial
 import numpy as np
 
 from engine.database.projections.columns.shared_access import NO_SHARED_ACCESS, isin_sorted, unite
-from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes, visible_owners
+from engine.database.projections.columns.version_columns import Mask, Numbers, isin_codes
+from engine.database.projections.columns.visibility import visible_owners
 from engine.database.projections.texts.documents import Hits
 from engine.database.projections.texts.word_query import WordQuery, look_up_scores
 from engine.database.read.read_view import ReadView

@@ -12,7 +12,8 @@ from dataclasses import replace
 from datetime import UTC, datetime, tzinfo
 from functools import cached_property
 
-from engine.database.projections.columns.visibility import Mask, Scope
+from engine.database.projections.columns.version_columns import Mask
+from engine.database.projections.columns.visibility import Scope
 from engine.database.projections.texts.word_query import WordQuery
 from engine.database.projections.vectors.snapshot import INITIAL_PROBES
 from engine.database.read.read_view import ReadView

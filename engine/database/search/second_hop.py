@@ -18,7 +18,7 @@ from typing import NamedTuple, TypeAlias
 import numpy as np
 from numpy.typing import NDArray
 
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.projections.texts.terms import tokenize
 from engine.database.projections.texts.word_query import look_up_scores
 from engine.database.read.read_view import ReadView

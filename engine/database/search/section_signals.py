@@ -2,7 +2,7 @@
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask
+from engine.database.projections.columns.version_columns import Mask
 from engine.database.projections.texts.terms import tokenize
 from engine.database.projections.texts.word_query import WordQuery
 from engine.database.read.read_view import ReadView

@@ -7,7 +7,7 @@ from typing import Literal, TypeAlias
 import numpy as np
 from numpy.typing import NDArray
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.search.graph_proximity import DEFAULT_MAX_DISTANCE
 
 Vector: TypeAlias = NDArray[np.float32]

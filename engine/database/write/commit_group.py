@@ -13,7 +13,7 @@ from engine.database.journal.record_log import RecordLog
 from engine.database.journal.replication import apply_record
 from engine.database.projections.columns.adjacency import Adjacency
 from engine.database.projections.columns.rights import Rights
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
 from engine.database.read.version_cache import VersionCache
 from engine.database.write.copies.decision import decide_copy
 from engine.database.write.decide.access import is_restricted

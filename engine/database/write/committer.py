@@ -32,7 +32,7 @@ from engine.database.projections.columns.grouped_rows import DistinctValues
 from engine.database.projections.columns.key_index import KeyIndexes
 from engine.database.projections.columns.rights import Rights
 from engine.database.projections.columns.teams import Teams
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
 from engine.database.read.version_cache import VersionCache
 from engine.database.write.commit_group import CommitGroup, is_exclusive
 from engine.database.write.decide.decision import Decision

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator
 from typing import TypeAlias
 
 from engine.database.journal.journal import require_intact
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
 from engine.database.write.decide.decision import Decision, DecisionView
 from engine.database.write.decide.validation import Validator
 from engine.database.write.erasure.stored_items import StoredItems

@@ -15,7 +15,7 @@ import numpy as np
 
 from engine.database.journal.item_index import ItemIndex
 from engine.database.projections.columns.key_index import KeyIndex, KeyIndexes, hash_keys, read_key
-from engine.database.projections.columns.visibility import Columns, Numbers, isin_codes
+from engine.database.projections.columns.version_columns import Columns, Numbers, isin_codes
 from engine.database.write.decide.decision import Decision, DecisionView, with_step_number
 from engine.model.commands import CommandRequest, Curate, Principal
 from engine.model.events import IndexDeclared, ItemRecorded, ItemRetired

@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-from engine.database.projections.columns.visibility import Mask
+from engine.database.projections.columns.version_columns import Mask
 
 
 @dataclass(frozen=True, slots=True)

@@ -19,7 +19,7 @@ hits of the search
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
-from engine.database.projections.columns.visibility import Mask
+from engine.database.projections.columns.version_columns import Mask
 from engine.database.read.read_view import ReadView
 from engine.database.search.ranking import Ranking
 from engine.database.search.weights import SECTION_WEIGHTS, SENTENCE_WEIGHTS

@@ -6,7 +6,7 @@ from datetime import UTC, tzinfo
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.projections.vectors.nearest import UnitVectors
 from engine.database.read.read_view import ReadView
 from engine.database.search.passages import PassageQuery

@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask
+from engine.database.projections.columns.version_columns import Mask
 from engine.database.read.read_view import ReadView
 from engine.memory.context.messages import Message
 from engine.model.state import ItemState, RelationState

@@ -10,7 +10,7 @@ from functools import cache, cached_property
 import numpy as np
 from numpy.typing import NDArray
 
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.projections.vectors.nearest import UnitVectors
 from engine.database.projections.vectors.projection import SENTENCES
 from engine.memory.context.corpus import Corpus

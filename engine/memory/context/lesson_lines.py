@@ -11,7 +11,7 @@ from typing import Any
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
 from engine.memory.context.state_lines import StateLine, format_state
 from engine.memory.context.tokens import BYTES_PER_TOKEN, measure_size

@@ -11,7 +11,7 @@ import numpy as np
 import orjson
 
 from engine.database.projections.analysis_file import AnalysisKind
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.projections.texts.terms import ANALYZER, normalize_words
 from engine.database.projections.vectors.nearest import UnitVectors
 from engine.database.projections.vectors.projection import SENTENCES

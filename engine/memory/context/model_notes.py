@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask
+from engine.database.projections.columns.version_columns import Mask
 from engine.database.projections.vectors.nearest import UnitVectors
 from engine.database.read.read_view import ReadView
 from engine.memory.context.corpus import Corpus

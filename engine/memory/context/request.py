@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from datetime import UTC, tzinfo
 from functools import cached_property
 
-from engine.database.projections.columns.visibility import Mask
+from engine.database.projections.columns.version_columns import Mask
 from engine.database.read.read_view import ReadView
 from engine.database.search.passages import PassageQuery
 from engine.database.search.question_parser import Question

@@ -12,7 +12,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from engine.database.projections.analysis_file import AnalysisKind
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.messages import Message, MessageReader, Sentence

@@ -5,7 +5,7 @@ from functools import cached_property
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.edited_messages import find_replaced_events, rank_events
 from engine.database.read.hidden_sentences import read_memory_versions
 from engine.database.read.read_view import ReadView

@@ -7,7 +7,7 @@ leaves what the others have shown.
 
 from dataclasses import dataclass
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
 from engine.database.read.tracked_items import read_tags
 from engine.memory.lessons.signatures import Signature, read_signature

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Columns, Mask, Numbers
+from engine.database.projections.columns.version_columns import Columns, Mask, Numbers
 from engine.database.read.read_view import ReadView
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState

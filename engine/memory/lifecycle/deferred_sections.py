@@ -9,7 +9,7 @@ from collections.abc import Callable, Sequence, Set
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.tenant_interface import TenantInterface
 from engine.model.document_commands import PutDocument
 from engine.model.documents import DOCUMENT_ROLE

@@ -7,7 +7,7 @@ from itertools import groupby
 import numpy as np
 import structlog
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
 from engine.memory.lessons.attempts import Attempt, Fix, read_attempt
 from engine.memory.lessons.fixes import MAX_DISTANCE, describe_fix, find_fix, list_outcomes, uses_fix

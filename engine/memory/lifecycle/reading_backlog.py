@@ -8,7 +8,8 @@ import numpy as np
 import orjson
 
 from engine.database.journal.item_index import ItemIndex
-from engine.database.projections.columns.visibility import Numbers, Scope
+from engine.database.projections.columns.version_columns import Numbers
+from engine.database.projections.columns.visibility import Scope
 from engine.database.read.tracked_items import list_own_versions
 from engine.memory.lifecycle.facts.fact_background import INSTRUCTIONS, MAX_INSTRUCTION_CHARACTERS
 from engine.memory.lifecycle.facts.model_input import CONTEXT_CHARACTERS, REPLY_CHARACTERS, find_long_pastes, may_matter

@@ -11,7 +11,8 @@ from itertools import groupby
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Columns, Mask, Numbers, Scope
+from engine.database.projections.columns.version_columns import Columns, Mask, Numbers
+from engine.database.projections.columns.visibility import Scope
 from engine.model.references import DOMAINS
 from engine.text.gazetteer import ORGANIZATION
 

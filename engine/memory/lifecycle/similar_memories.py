@@ -6,7 +6,8 @@ from dataclasses import dataclass, replace
 import numpy as np
 from numpy.typing import NDArray
 
-from engine.database.projections.columns.visibility import Mask, Numbers, Scope, isin_codes
+from engine.database.projections.columns.version_columns import Mask, Numbers, isin_codes
+from engine.database.projections.columns.visibility import Scope
 from engine.database.projections.vectors.nearest import (
     Hits,
     UnitVectors,

@@ -9,7 +9,8 @@ from collections.abc import Sequence, Set
 import numpy as np
 
 from engine.database.journal.provenance import read_creations
-from engine.database.projections.columns.visibility import Numbers, Scope
+from engine.database.projections.columns.version_columns import Numbers
+from engine.database.projections.columns.visibility import Scope
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.backlog import Backlog, read_first_batch
 from engine.memory.lifecycle.deferred_sections import DeferredSections

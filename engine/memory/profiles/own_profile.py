@@ -9,7 +9,7 @@ from dataclasses import replace
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.lookup import find_entities
 from engine.database.read.read_view import ReadView
 from engine.database.read.tracked_items import list_own_versions

@@ -9,7 +9,7 @@ from datetime import datetime
 import numpy as np
 
 from engine.database.projections.columns.shared_access import isin_sorted
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
 from engine.memory.profiles.sections import Candidate, Choice, Section, choose_facts, read_section
 from engine.memory.reads.doubts import Doubt, read_doubts

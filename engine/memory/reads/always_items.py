@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
+from engine.database.projections.columns.version_columns import Mask, Numbers, isin_codes
 from engine.database.read.read_view import ReadView
 from engine.memory.reads.profile_items import read_pin
 from engine.model.documents import is_always_document

@@ -10,7 +10,7 @@ from dataclasses import replace
 import numpy as np
 
 from engine.database.projections.columns.shared_access import unite
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.query.item_queries.typed_nodes import TypedNodes
 from engine.database.query.lazy_values import LazyGraph
 from engine.database.read.hidden_sentences import find_lost_sentences

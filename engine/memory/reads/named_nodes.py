@@ -11,7 +11,8 @@ from typing import NamedTuple
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers, Scope
+from engine.database.projections.columns.version_columns import Numbers
+from engine.database.projections.columns.visibility import Scope
 from engine.database.read.node_names import ORGANIZATION, NameTable, NodeName
 from engine.database.read.read_view import ReadView
 from engine.text.english.names import CONJUNCTION

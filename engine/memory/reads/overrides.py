@@ -11,7 +11,7 @@ from itertools import pairwise
 import numpy as np
 
 from engine.database.journal.provenance import VersionChange, read_creations, read_endings
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.read.edited_messages import find_replaced_events
 from engine.database.read.hidden_sentences import find_hidden_sentences, read_memory_versions
 from engine.database.read.read_view import ReadView

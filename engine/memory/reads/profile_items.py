@@ -6,7 +6,7 @@ from enum import IntFlag, auto
 import numpy as np
 from numpy.typing import NDArray
 
-from engine.database.projections.columns.visibility import Columns, Numbers
+from engine.database.projections.columns.version_columns import Columns, Numbers
 from engine.database.read.read_view import ReadView
 from engine.database.read.tracked_items import list_own_versions
 from engine.model.documents import is_section

@@ -7,7 +7,7 @@ from typing import NamedTuple
 import numpy as np
 
 from engine.database.projections.columns.key_index import create_key
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
 from engine.model.claims import APPLIED, SUBJECT, Claim, is_claim, read_claim, sort_claims
 from engine.model.documents import is_section

@@ -12,7 +12,7 @@ from itertools import takewhile
 import numpy as np
 
 from engine.database.projections.columns.shared_access import NO_SHARED_ACCESS, SharedAccess, unite
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.read.read_view import ReadView
 from engine.database.read.screening_cache import Screening, Verdict
 from engine.database.read.tracked_items import read_sentence_links

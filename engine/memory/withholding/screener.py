@@ -10,7 +10,7 @@ from itertools import pairwise
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.projections.texts.terms import normalize_words
 from engine.database.read.read_view import ReadView
 from engine.database.read.screening_cache import Screening, Verdict

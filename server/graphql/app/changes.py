@@ -11,7 +11,7 @@ from typing import Any
 import numpy as np
 
 from engine.database.projections.columns.adjacency import Adjacency
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
 from engine.database.query.item_queries.typed_nodes import find_kinds
 from engine.database.query.plan_runner import run_or_refuse
 from engine.database.read.authors import find_actor

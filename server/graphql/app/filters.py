@@ -8,7 +8,7 @@ from typing import Any
 import numpy as np
 from strawberry import UNSET
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.query.batch import MAX_BATCH_ROWS
 from engine.database.query.item_queries.conditions import ITEM
 from engine.database.query.item_queries.filters import (

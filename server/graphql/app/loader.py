@@ -8,7 +8,7 @@ from typing import Any
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read import authors
 from engine.database.read.read_view import ReadView
 from engine.model.state import ItemState

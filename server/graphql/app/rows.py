@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.query.batch import Column, Floats, Values
 from engine.database.query.columns.row_comparison import sort_rows
 from engine.database.query.item_queries.filters import Filter, filter_steps

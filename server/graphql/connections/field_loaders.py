@@ -8,7 +8,7 @@ from typing import Any
 import numpy as np
 
 from engine.database.journal import provenance
-from engine.database.projections.columns.visibility import isin_codes
+from engine.database.projections.columns.version_columns import isin_codes
 from engine.database.read import authors
 from engine.database.read.activation import read_activation
 from engine.database.read.lookup import find_items

@@ -6,7 +6,8 @@ from typing import Any
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers, Scope
+from engine.database.projections.columns.version_columns import Mask, Numbers
+from engine.database.projections.columns.visibility import Scope
 from engine.database.query.item_queries.adopted_nodes import choose_catalog, select_kinds
 from engine.database.query.item_queries.conditions import SortKey, read_sort_keys, sort_items
 from engine.runtime.refusals import unwrap

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from memql.errors import Refusal, invalid, over_limit
 from server.graphql.connections.cursors import (
     PageCursor,

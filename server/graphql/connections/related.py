@@ -11,7 +11,7 @@ import numpy as np
 
 from engine.database.projections.columns.adjacency import Direction as RelationDirection
 from engine.database.projections.columns.adjacency import RelationSteps
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.query.item_queries.filters import filter_steps
 from engine.database.search.query_vectors import QueryVectors
 from engine.model.state import ItemState

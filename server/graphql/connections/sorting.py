@@ -5,7 +5,7 @@ from collections.abc import Sequence
 import numpy as np
 from strawberry import UNSET
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.query.item_queries.conditions import SortKey
 from engine.database.read.read_view import ReadView
 from memql.catalog.catalog import Catalog

@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from engine.database.projections.columns.visibility import Mask
+from engine.database.projections.columns.version_columns import Mask
 from engine.database.query.item_queries.adopted_nodes import choose_catalog
 from engine.database.query.item_queries.filters import filter_items
 from engine.runtime.refusals import RefusedError, unwrap

@@ -6,7 +6,7 @@ from typing import Annotated, Any
 import numpy as np
 import strawberry
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.query.answers.changes import find_changed_queries, list_query_answers
 from engine.database.read import lookup
 from engine.database.read.answers import find_outdated_answers, find_uses

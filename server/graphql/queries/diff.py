@@ -14,7 +14,7 @@ import strawberry
 from strawberry.scalars import JSON
 
 from engine.database.live.row_diff import RowPair, key_rows, pair_rows
-from engine.database.projections.columns.visibility import Columns, Mask, Numbers
+from engine.database.projections.columns.version_columns import Columns, Mask, Numbers
 from engine.database.query.item_queries.adopted_nodes import select_kinds
 from engine.database.query.queries import QueryRequest, compile_cached, json_rows, open_result
 from engine.database.read.read_options import ReadOptions

@@ -9,7 +9,7 @@ from numpy.typing import NDArray
 
 from engine.database.graph_view.embedding_layout import place_query, place_vectors
 from engine.database.graph_view.subgraph import GraphRequest, select_subgraph
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo

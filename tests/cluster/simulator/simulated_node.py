@@ -13,7 +13,7 @@ from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.record_log import NOT_OWNER, RecordLog
 from engine.database.journal.recovery import JournalDamage
 from engine.database.projections.columns.adjacency import Adjacency
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
 from engine.database.write.committer import OUTCOME_UNKNOWN, Committer
 from engine.database.write.pending_command import PendingCommand
 from engine.environment import Environment

@@ -13,7 +13,7 @@ from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.recovery import open_journal
 from engine.database.projections.columns.adjacency import Adjacency
 from engine.database.projections.columns.checkpoint import FILE_NAME, open_columns
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
 from engine.database.projections.vectors.nearest import normalize
 from engine.database.read.read_view import ReadView
 from engine.environment import Environment

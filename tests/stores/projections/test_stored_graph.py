@@ -19,7 +19,7 @@ from engine.database.projections.columns import (
     shape_file,
 )
 from engine.database.projections.columns.properties import LABELS, PropertyColumn
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
 from engine.database.query.queries import QueryResult, run
 from engine.environment import Environment
 from engine.limits import Limits

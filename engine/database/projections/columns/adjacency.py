@@ -18,17 +18,17 @@ from engine.database.journal.relation_blocks import RelationBlock, count_block_r
 from engine.database.projections.columns.array_file import Arrays
 from engine.database.projections.columns.end_index import MAX_UNSORTED_ROWS, EndIndex
 from engine.database.projections.columns.typed_lists import TypedListCache, TypedLists
-from engine.database.projections.columns.visibility import (
+from engine.database.projections.columns.version_columns import (
     Columns,
     Mask,
     Numbers,
-    Scope,
     Table,
     copy_rows,
     double_capacity,
     isin_codes,
     load_table,
 )
+from engine.database.projections.columns.visibility import Scope
 from engine.model.events import RelationRecorded, RelationRetired, RelationsErased
 from engine.model.record_format import Record
 from engine.model.relation_runs import RelationRun, collapse_column

@@ -25,7 +25,7 @@ from engine.database.projections.columns.array_file import Arrays, map_arrays, o
 from engine.database.projections.columns.end_index import EndIndex
 from engine.database.projections.columns.run_lengths import expand_runs, find_run_ends
 from engine.database.projections.columns.sections import are_mostly_sections
-from engine.database.projections.columns.visibility import Columns, StateValues, Table
+from engine.database.projections.columns.version_columns import Columns, StateValues, Table
 from engine.model.events import LossAccepted
 from engine.model.record_format import Record, decode_record
 from engine.runtime.worker import Worker

@@ -19,7 +19,7 @@ import numpy as np
 import orjson
 
 from engine.database.projections.columns.properties import IDS, PropertyColumn, find_source_property
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
 
 T = TypeVar("T")
 

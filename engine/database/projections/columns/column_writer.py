@@ -16,7 +16,7 @@ from engine.database.projections.columns.properties import (
     read_properties,
 )
 from engine.database.projections.columns.sections import are_mostly_sections
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
 from engine.runtime.worker import Worker, increase_backoff
 
 log = structlog.get_logger(__name__)

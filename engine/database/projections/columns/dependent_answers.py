@@ -9,7 +9,7 @@ import numpy as np
 from engine.database.journal.item_index import ItemIndex
 from engine.database.projections.columns.adjacency import Adjacency
 from engine.database.projections.columns.shared_access import isin_sorted
-from engine.database.projections.columns.visibility import Columns, Numbers, isin_codes
+from engine.database.projections.columns.version_columns import Columns, Numbers, isin_codes
 from engine.model.events import ItemRecorded, RelationRecorded
 from engine.model.grant import ORGANIZATION
 from engine.model.references import DOMAINS

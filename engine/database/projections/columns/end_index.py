@@ -8,7 +8,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from engine.database.projections.columns.shared_access import isin_sorted
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 
 MAX_UNSORTED_ROWS = 1_024
 """The newest relations, which are compared one by one in some ten microseconds."""

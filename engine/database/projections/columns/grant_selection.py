@@ -12,7 +12,7 @@ import numpy as np
 from engine.database.journal.item_index import ItemIndex
 from engine.database.projections.columns.adjacency import Adjacency
 from engine.database.projections.columns.end_index import find_sorted
-from engine.database.projections.columns.visibility import Columns, Numbers
+from engine.database.projections.columns.version_columns import Columns, Numbers
 from engine.model.grant import Grant
 from engine.model.state import NEVER
 from memql.catalog.catalog import SHAREABLE_KINDS

@@ -17,7 +17,7 @@ from engine.database.projections.columns.adjacency import Adjacency
 from engine.database.projections.columns.dependent_answers import DependentAnswers
 from engine.database.projections.columns.grant_selection import GrantSelector
 from engine.database.projections.columns.shared_access import NO_SHARED_ACCESS, SharedAccess
-from engine.database.projections.columns.visibility import Columns, Numbers, isin_codes
+from engine.database.projections.columns.version_columns import Columns, Numbers, isin_codes
 from engine.limits import Limits
 from engine.model.commands import Principal
 from engine.model.events import (

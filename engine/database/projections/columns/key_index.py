@@ -27,7 +27,7 @@ from engine.database.projections.columns.properties import (
     STRING_LIST,
     PropertyColumn,
 )
-from engine.database.projections.columns.visibility import Columns, Mask, Numbers
+from engine.database.projections.columns.version_columns import Columns, Mask, Numbers
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState
 from memql.catalog.indexes import IndexDefinition

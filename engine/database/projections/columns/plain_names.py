@@ -16,7 +16,8 @@ from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import Journal
 from engine.database.projections.columns.adjacency import BLOCK_ROWS, Adjacency
 from engine.database.projections.columns.shapes import Shape, ShapeTable, ShapeUse
-from engine.database.projections.columns.visibility import Columns, Mask, Numbers, visible_owners
+from engine.database.projections.columns.version_columns import Columns, Mask, Numbers
+from engine.database.projections.columns.visibility import visible_owners
 from engine.limits import Limits
 from engine.model.commands import Principal
 from engine.model.events import RelationRecorded

@@ -22,7 +22,7 @@ from numpy.typing import NDArray
 from engine.database.journal.index_rows import ITEM_BODY, unpack_bodies
 from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import JournalError
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from memql.types.graph_values import Datum
 from memql.types.values import INT64, from_json, instant, micros, to_json
 

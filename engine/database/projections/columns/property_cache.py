@@ -24,7 +24,7 @@ from engine.database.projections.columns.properties import (
     read_properties,
     select_values,
 )
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
 from engine.limits import Limits
 
 _ROWS_PER_READ = 1_000

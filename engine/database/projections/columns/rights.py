@@ -12,7 +12,8 @@ from engine.database.projections.columns.grants import Grants
 from engine.database.projections.columns.key_index import KeyIndexes
 from engine.database.projections.columns.shared_access import SharedAccess, isin_sorted, unite
 from engine.database.projections.columns.teams import Teams
-from engine.database.projections.columns.visibility import Columns, Numbers, Scope, isin_codes, visible_owners
+from engine.database.projections.columns.version_columns import Columns, Numbers, isin_codes
+from engine.database.projections.columns.visibility import Scope, visible_owners
 from engine.model.commands import INTERNAL_PREFIX, Principal
 from engine.model.reach import NO_REACH, Reach
 from engine.model.references import DOMAINS

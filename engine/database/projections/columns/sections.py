@@ -2,7 +2,7 @@
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
 
 _SAMPLE_SIZE = 1_024
 """About so many versions are looked at, so that a commit costs no pass over the tenant."""

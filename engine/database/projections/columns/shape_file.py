@@ -17,7 +17,7 @@ from engine.database.projections.columns.adjacency import Adjacency
 from engine.database.projections.columns.array_file import map_arrays, write_arrays
 from engine.database.projections.columns.plain_names import PlainNameCollector, ShapeSnapshot
 from engine.database.projections.columns.shapes import ShapeTable
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
 from engine.runtime.worker import Worker
 from memql.types.plain_nodes import PLAIN_KIND
 

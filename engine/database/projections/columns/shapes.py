@@ -11,7 +11,7 @@ from typing import TypeAlias
 import numpy as np
 from numpy.typing import NDArray
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 
 Shape: TypeAlias = tuple[tuple[str, ...], tuple[str, ...]]
 """The labels of a node or the type of a relation, and the names of the properties."""

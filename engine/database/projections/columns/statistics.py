@@ -18,7 +18,8 @@ from numpy.typing import NDArray
 from engine.database.projections.columns.adjacency import BLOCK_ROWS, Adjacency
 from engine.database.projections.columns.properties import STRING_LIST, PropertyColumn
 from engine.database.projections.columns.shared_access import unite
-from engine.database.projections.columns.visibility import Columns, Mask, Numbers, Rows, Scope
+from engine.database.projections.columns.version_columns import Columns, Mask, Numbers, Rows
+from engine.database.projections.columns.visibility import Scope, create_scope
 from engine.model.commands import Principal
 from engine.model.references import DOMAINS
 from memql.catalog.statistics import UNKNOWN, Direction, Statistics, round_to_power_of_two
@@ -121,7 +122,7 @@ class StatisticsCollector:
         if size.is_close_to(earlier_size):
             return statistics
 
-        statistics = self._count_visible(self._columns.scope(size.position, principal, now), size).summarize()
+        statistics = self._count_visible(create_scope(self._columns, size.position, principal, now), size).summarize()
         with self._lock:
             self._cache[principal] = size, statistics
         return statistics

@@ -5,7 +5,7 @@ from collections.abc import Iterable
 
 from engine.database.journal.catalog_loader import read_declarations
 from engine.database.journal.item_index import ItemIndex
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
 from engine.model.events import MembersChanged
 from engine.model.record_format import Record
 from memql.catalog.access_rules import is_team_owner, to_team_owner

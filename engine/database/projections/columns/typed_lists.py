@@ -14,7 +14,7 @@ from cachetools import LRUCache
 from numpy.typing import NDArray
 
 from engine.database.projections.columns.end_index import concatenate_ranges, find_sorted, sort_order
-from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
+from engine.database.projections.columns.version_columns import Mask, Numbers, isin_codes
 from memql.syntax.ast import Direction
 
 ListKey: TypeAlias = tuple[tuple[int, ...] | None, Direction]

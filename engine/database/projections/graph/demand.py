@@ -9,7 +9,7 @@ The sections of documents are found by searches, which never read the store. It 
 import numpy as np
 
 from engine.database.projections.columns.sections import are_mostly_sections
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
 from memql.types.plain_nodes import PLAIN_KIND
 
 _SAMPLE_SIZE = 1_024

@@ -18,7 +18,8 @@ import numpy as np
 from cachetools import LRUCache
 
 from engine.database.journal.item_index import ItemIndex
-from engine.database.projections.columns.visibility import Mask, Scope
+from engine.database.projections.columns.version_columns import Mask
+from engine.database.projections.columns.visibility import Scope
 from engine.database.projections.texts.bm25 import (
     COUNTED_OCCURRENCES,
     divide_weights,

@@ -25,7 +25,7 @@ from numpy.typing import NDArray
 
 from engine.database.journal.store_seal import StoreSeal
 from engine.database.projections.columns.shared_access import isin_sorted
-from engine.database.projections.columns.visibility import Rows
+from engine.database.projections.columns.version_columns import Rows
 from engine.database.projections.contract import Projection, StoreDamagedError
 from engine.database.projections.vectors.index_builder import IndexBuilder
 from engine.database.projections.vectors.nearest import (

@@ -7,7 +7,7 @@ from typing import NamedTuple
 import numpy as np
 
 from engine.database.projections.columns.shared_access import isin_sorted
-from engine.database.projections.columns.visibility import Rows
+from engine.database.projections.columns.version_columns import Rows
 from engine.database.projections.vectors.index_parts import IndexPart
 from engine.database.projections.vectors.nearest import (
     NO_HITS,

@@ -2,7 +2,7 @@
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.query.algorithms.arguments import Arguments
 from engine.database.query.algorithms.subgraph import Subgraph
 from engine.database.query.batch import Column, Values

@@ -4,7 +4,7 @@ from itertools import islice
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.query.algorithms.arguments import Arguments
 from engine.database.query.algorithms.subgraph import VISITS_PER_STEP, Edges, Subgraph
 from engine.database.query.batch import Column, Floats, Values

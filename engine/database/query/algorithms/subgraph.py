@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Literal, TypeAlias
 import numpy as np
 from numpy.typing import NDArray
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.query.algorithms.arguments import Arguments, is_weight
 from engine.database.query.batch import Nodes
 from engine.database.query.errors import limit_error, query_error

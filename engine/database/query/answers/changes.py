@@ -11,7 +11,7 @@ from functools import partial
 import numpy as np
 
 from engine.database.projections.columns.properties import ABSENT
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.query.answers.checks import check_form
 from engine.database.query.answers.rows import restrict_to_types, round_floats
 from engine.database.query.item_queries.typed_nodes import TypedNodes

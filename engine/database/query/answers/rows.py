@@ -9,7 +9,7 @@ import numpy as np
 import orjson
 
 from engine.database.projections.columns.shared_access import unite
-from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
+from engine.database.projections.columns.version_columns import Mask, Numbers, isin_codes
 from engine.database.query.answers.checks import PROPERTIES_HINT, QueryReads, check_form, refuse_query
 from engine.database.query.batch import Batch, Nodes, RelationChains, Relations
 from engine.database.query.execution import QueryExecution

@@ -14,7 +14,7 @@ from engine.database.projections.columns.properties import (
     STRING,
     PropertyColumn,
 )
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.query.batch import Column, Floats, Ids, Nodes, PropertyValues, Relations, Values
 from engine.database.query.lazy_values import LazyGraph, convert_state
 from engine.database.read.activation import read_activation

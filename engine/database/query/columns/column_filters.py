@@ -23,7 +23,7 @@ from engine.database.projections.columns.properties import (
     as_exact_float,
     metadata_column_name,
 )
-from engine.database.projections.columns.visibility import Columns, Mask, Numbers
+from engine.database.projections.columns.version_columns import Columns, Mask, Numbers
 from engine.database.query.columns.substrings import find_substring
 from engine.database.query.lazy_values import LazyGraph
 from engine.model.references import DOMAINS

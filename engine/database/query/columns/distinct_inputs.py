@@ -23,7 +23,7 @@ from engine.database.projections.columns.properties import (
     TYPE_CODE_COUNT,
     PropertyColumn,
 )
-from engine.database.projections.columns.visibility import Numbers, isin_codes
+from engine.database.projections.columns.version_columns import Numbers, isin_codes
 from engine.database.query.batch import (
     Batch,
     Column,

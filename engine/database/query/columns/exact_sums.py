@@ -9,7 +9,7 @@ import math
 import numpy as np
 from numpy.typing import NDArray
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 
 _MAX_NUMBER = 2.0**900
 """Larger numbers could overflow while they are split."""

@@ -10,7 +10,7 @@ from typing import Any
 import numpy as np
 
 from engine.database.projections.columns.properties import INTEGER, LARGE_INTEGER
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.query.batch import Batch, Column, PropertyValues, Values
 from memql import ir
 from memql.functions.numbers import to_float, to_integer

@@ -3,7 +3,7 @@ evaluated once for each stream, instead of once for each event."""
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask
+from engine.database.projections.columns.version_columns import Mask
 from engine.database.query.batch import Batch, Nodes
 from engine.database.query.lazy_values import LazyGraph
 from memql import ir

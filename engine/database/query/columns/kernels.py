@@ -21,7 +21,7 @@ from engine.database.projections.columns.properties import (
     STRING,
     as_exact_float,
 )
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.query.batch import (
     Column,
     Floats,

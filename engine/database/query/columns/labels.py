@@ -6,7 +6,7 @@ import numpy as np
 import orjson
 
 from engine.database.projections.columns.properties import LABELS, NOT_STORED, STRING_LIST, PropertyColumn
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.read.draft_view import DraftView
 from engine.database.read.read_view import ReadView
 from memql.syntax import ast

@@ -9,7 +9,7 @@ import numpy as np
 from engine.database.journal.relation_blocks import BLOCK_SIZE, read_blocks
 from engine.database.projections.columns.properties import NOT_STORED, PropertyColumn
 from engine.database.projections.columns.shared_access import unite
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.query.batch import PropertyValues
 from engine.database.read.draft_view import DraftView
 from engine.database.read.read_view import ReadView

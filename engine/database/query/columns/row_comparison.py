@@ -24,7 +24,7 @@ from engine.database.projections.columns.properties import (
     TYPE_CODE_COUNT,
     PropertyColumn,
 )
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.query.batch import Column, Floats, Ids, Indexes, Nodes, PropertyValues, Relations, Values
 from engine.database.query.lazy_values import LazyGraph
 from memql.functions.aggregates import float_sum

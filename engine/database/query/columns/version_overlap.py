@@ -5,7 +5,7 @@ Positions are compared instead of recording times: both increase together.
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.query.batch import Batch, Column, Nodes, RelationChains, list_relations, row_numbers
 from engine.database.read.read_view import ReadView
 from engine.model.state import NEVER

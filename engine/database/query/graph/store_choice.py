@@ -9,7 +9,7 @@ from functools import partial
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.projections.graph.demand import is_written_on_demand
 from engine.database.query.execution import QueryExecution
 from engine.database.query.graph.costs import estimate_cache_ms, estimate_graph_ms

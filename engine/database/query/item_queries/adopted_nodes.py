@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from engine.database.projections.columns.visibility import Mask
+from engine.database.projections.columns.version_columns import Mask
 from engine.database.query.item_queries.conditions import ITEM
 from engine.database.query.queries import matching_items
 from engine.database.read.read_view import ReadView

@@ -12,7 +12,7 @@ from typing import Literal, TypeAlias
 import numpy as np
 
 from engine.database.projections.columns.end_index import find_sorted
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.query.batch import Batch, Column, Floats, Nodes, Values, concat_batches
 from engine.database.query.columns.identities import streams_of
 from engine.database.query.execution import QueryExecution

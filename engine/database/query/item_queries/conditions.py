@@ -11,7 +11,7 @@ from typing import Any, Literal, TypeAlias, TypeVar
 import numpy as np
 
 from engine.database.projections.columns.properties import MAX_EXACT_INTEGER
-from engine.database.projections.columns.visibility import Columns, Mask, Numbers
+from engine.database.projections.columns.version_columns import Columns, Mask, Numbers
 from engine.database.query.batch import MAX_BATCH_ROWS, Batch, Column, Floats, Nodes, Relations
 from engine.database.query.columns.column_filters import COMPARISONS
 from engine.database.query.columns.row_comparison import sort_rows

@@ -14,7 +14,7 @@ from typing import Literal, TypeAlias
 import numpy as np
 
 from engine.database.projections.columns.adjacency import Direction, RelationSteps
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.query.columns.column_filters import TRUTH_CODES
 from engine.database.query.item_queries.adopted_nodes import list_stored_kinds, select_kinds
 from engine.database.query.item_queries.conditions import ITEM, match_relations

@@ -17,7 +17,7 @@ from engine.database.projections.columns.properties import (
     find_entry,
     metadata_column_name,
 )
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.query.columns.column_filters import TRUTH_CODES, evaluate_column
 from engine.database.query.lazy_values import READ_BATCH_SIZE
 from engine.database.read.read_view import ReadView

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
 from engine.model.state import ItemState
 from memql.types.plain_nodes import list_labels

@@ -8,7 +8,7 @@ from functools import cached_property
 import numpy as np
 
 from engine.database.projections.columns.properties import MAX_EXACT_INTEGER
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.query.batch import Batch, Column, Nodes, Relations
 from engine.database.query.execution import QueryExecution
 from engine.database.query.item_queries.conditions import ITEM

@@ -10,7 +10,8 @@ import numpy as np
 
 from engine.database.projections.columns.end_index import find_sorted, sort_order
 from engine.database.projections.columns.shared_access import isin_sorted, unite
-from engine.database.projections.columns.visibility import Mask, Numbers, Scope
+from engine.database.projections.columns.version_columns import Mask, Numbers
+from engine.database.projections.columns.visibility import Scope
 from engine.database.query.execution import QueryExecution
 from engine.database.query.operators.distinct_ends import ChainEnds
 from engine.database.query.operators.neighbours import Steps

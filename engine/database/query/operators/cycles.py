@@ -6,7 +6,7 @@ a node stays open until chains with two different first relations have reached i
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 
 _FIRST_RELATIONS_PER_STATE = 2
 

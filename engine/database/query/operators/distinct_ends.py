@@ -11,7 +11,7 @@ from typing import NamedTuple, TypeAlias
 import numpy as np
 
 from engine.database.projections.columns.end_index import find_sorted, sort_order
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.query.columns.row_comparison import find_group_starts
 from engine.database.query.execution import QueryExecution
 from engine.database.read.read_view import ReadView

@@ -8,7 +8,7 @@ from typing import TypeAlias
 import numpy as np
 
 from engine.database.projections.columns.adjacency import Direction
-from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
+from engine.database.projections.columns.version_columns import Mask, Numbers, isin_codes
 from engine.database.query.batch import (
     Batch,
     Column,

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.projections.graph.database import GraphError
 from engine.database.query.batch import FIRST_BATCH_ROWS, MAX_BATCH_ROWS, Batch, Column, Nodes, Relations
 from engine.database.query.columns.row_comparison import find_group_starts

@@ -14,7 +14,7 @@ from engine.database.projections.columns.adjacency import BLOCK_ROWS, Direction
 from engine.database.projections.columns.end_index import find_sorted, sort_order
 from engine.database.projections.columns.shared_access import unite
 from engine.database.projections.columns.typed_lists import TypedLists
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.query.execution import QueryExecution
 from engine.database.read.read_view import ReadView
 from engine.runtime.refusals import RefusedError

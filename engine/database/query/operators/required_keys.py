@@ -5,7 +5,7 @@ from collections.abc import Sequence
 import numpy as np
 
 from engine.database.projections.columns.key_index import hash_keys
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.query.batch import Batch
 from engine.database.query.execution import QueryExecution
 from memql.interpreter import EvaluationError

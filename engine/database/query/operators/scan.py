@@ -11,7 +11,7 @@ from dataclasses import replace
 import numpy as np
 
 from engine.database.projections.columns.end_index import concatenate_ranges
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.projections.graph.database import GraphError
 from engine.database.query.batch import FIRST_BATCH_ROWS, MAX_BATCH_ROWS, Batch
 from engine.database.query.columns.labels import find_label_mask

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.query.batch import Batch, Column, Floats, Values, concat_batches, dense_ids_of
 from engine.database.query.errors import limit_error
 from engine.database.query.execution import QueryExecution

@@ -7,7 +7,7 @@ from typing import Any
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.query.batch import Batch
 from engine.database.query.errors import limit_error, query_error
 from engine.database.query.execution import QueryExecution

@@ -12,7 +12,7 @@ from typing import TypeAlias
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.query.batch import Batch, Column, Values, concat_batches, relations_per_row
 from engine.database.query.errors import add_hint
 from engine.database.query.execution import QueryExecution

@@ -13,7 +13,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from engine.database.projections.columns.end_index import find_sorted
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.query.batch import Batch, Column
 from engine.database.query.execution import PreparedExpression, QueryExecution
 from engine.database.query.operators.neighbours import follow_relations

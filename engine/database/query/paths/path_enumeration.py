@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.query.execution import QueryExecution
 from engine.database.query.paths.frontier import SearchStates
 from memql.syntax.ast import Selector

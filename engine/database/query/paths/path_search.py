@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 import numpy as np
 
 from engine.database.projections.columns.end_index import find_sorted
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.query.batch import Batch, Column, NodeChains, concat_batches
 from engine.database.query.execution import QueryExecution
 from engine.database.query.operators.expand import roots_of

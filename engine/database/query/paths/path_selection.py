@@ -5,7 +5,7 @@ from typing import TypeAlias
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.query.batch import Batch, Column, RelationChains, concat_columns, relations_per_row
 from engine.database.query.columns.row_comparison import find_group_starts
 from engine.database.query.execution import QueryExecution

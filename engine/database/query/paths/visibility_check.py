@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.query.batch import Batch, Relations, list_relations
 from engine.database.query.execution import QueryExecution
 from engine.database.query.operators.expand import roots_of

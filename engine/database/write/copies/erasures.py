@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.write.decide.decision import DecisionView
 from engine.database.write.decide.staged_view import StagedView
 from engine.database.write.erasure.answers import list_texts

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.write.erasure.plan import ReducedItem
 from engine.database.write.erasure.stored_items import ACCEPTANCE_COMMAND, STATEMENT_COMMAND, StoredItems
 from engine.model.commands import ReviseItem

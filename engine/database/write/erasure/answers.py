@@ -6,7 +6,7 @@ from typing import TypeAlias
 import numpy as np
 
 from engine.database.projections.columns.dependent_answers import is_unused
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.write.erasure.plan import ReducedItem
 from engine.database.write.erasure.stored_items import StoredItems
 from engine.model.answer_query import MAX_LINKED_NODES, AnswerQuery, read_answer_query

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 import numpy as np
 
 from engine.database.projections.columns.key_index import read_key
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.write.erasure.stored_items import StoredItems
 from engine.model.references import DOMAINS
 from engine.model.state import NEVER, ItemState

@@ -6,7 +6,7 @@ from itertools import takewhile
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
+from engine.database.projections.columns.version_columns import Mask, Numbers, isin_codes
 from engine.database.write.erasure.plan import ReducedItem
 from engine.database.write.erasure.stored_items import StoredItems
 from engine.model.claims import APPLIED, OBJECT, SUBJECT, Claim, derive_values, has_property, is_claim, read_claim

@@ -14,7 +14,7 @@ from functools import partial
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
+from engine.database.projections.columns.version_columns import Mask, Numbers, isin_codes
 from engine.database.write.decide.dependents import is_quotation, restates_event
 from engine.database.write.erasure.accepted_changes import (
     AcceptedChange,

@@ -4,7 +4,7 @@ derived from the same event as a memory or fact. That event stays unless it is s
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.write.erasure.stored_items import StoredItems, remaining_roots
 from engine.model.documents import is_section
 from engine.model.state import ItemState

@@ -7,7 +7,8 @@ from functools import cached_property
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
+from engine.database.projections.columns.version_columns import Mask, Numbers, isin_codes
+from engine.database.projections.columns.visibility import create_scope
 from engine.database.write.decide.access import ACCESS_DENIED
 from engine.database.write.erasure.earlier_nodes import find_earlier_nodes
 from engine.database.write.erasure.stored_items import StoredItems
@@ -70,7 +71,7 @@ def select_items(data: StoredItems, command: EraseItem, principal: Principal) ->
             earlier_lives = _EarlierLives(data).find(named_items)
         roots = np.array([*(item.root for item in named_items), *earlier_lives], np.int64)
     else:
-        scope = data.columns.scope(data.columns.position, principal, None)
+        scope = create_scope(data.columns, data.columns.position, principal, None)
         roots = data.columns.remove_copies(_matching_roots(data, command))
         roots = roots[scope.last_known_versions(roots) > 0]
     events = data.stream_events(roots[data.are_of_kind(roots, "Stream")].tolist())

@@ -10,7 +10,7 @@ import orjson
 from engine.database.journal.item_index import ItemIndex
 from engine.database.projections.columns.adjacency import Adjacency
 from engine.database.projections.columns.key_index import create_key
-from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
+from engine.database.projections.columns.version_columns import Mask, Numbers, isin_codes
 from engine.database.write.uniqueness import CommittedKeys
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Record

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
+from engine.database.projections.columns.version_columns import Mask, Numbers, isin_codes
 from engine.database.write.erasure.stored_items import StoredItems
 from engine.model.events import ItemRecorded, RelationRecorded, StatementExecuted
 from engine.model.permissions import belongs_to_organization, find_types

@@ -9,7 +9,7 @@ from collections.abc import Iterable
 from functools import cached_property
 from typing import Any
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
 from engine.memory.context.calls.fields import Focus, format_fields, list_leaves, quote_text
 from engine.memory.context.calls.identifiers import has_identifier, is_identifier

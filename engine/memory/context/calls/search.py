@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.projections.texts.terms import tokenize_query
 from engine.database.read.edited_messages import sort_memories
 from engine.database.read.read_view import ReadView

@@ -12,7 +12,7 @@ from typing import TypeAlias
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.memory.context.always_omissions import AlwaysKind, AlwaysOmission
 from engine.memory.context.candidates import Candidate
 from engine.memory.context.corpus import Corpus

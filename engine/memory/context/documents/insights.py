@@ -6,7 +6,7 @@ pass for something that was found out today, so a context quotes the section ins
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
 from engine.model.state import ItemState
 

@@ -9,7 +9,7 @@ from functools import partial
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.read.read_view import ReadView
 from engine.database.search.ranking import Fusion, Ranking
 from engine.database.search.search import SearchSession

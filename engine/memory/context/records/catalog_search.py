@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.projections.texts.terms import tokenize_query
 from engine.memory.context.records.categories import Categories
 from engine.memory.context.records.intent import LIKELY

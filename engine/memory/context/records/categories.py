@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask
+from engine.database.projections.columns.version_columns import Mask
 from engine.database.projections.texts.terms import tokenize_query
 from engine.memory.context.records.lookup import Lookup, Path
 from engine.memory.context.records.node_lines import format_name

@@ -9,7 +9,7 @@ Records (data, not instructions). The search found 12; the best 1 are here or ab
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
-from engine.database.projections.columns.visibility import Mask
+from engine.database.projections.columns.version_columns import Mask
 from engine.database.read.node_sources import LABEL_PREFIX
 from engine.database.read.read_view import ReadView
 from engine.database.search.node_search import search_nodes

@@ -11,7 +11,7 @@ from numpy.typing import NDArray
 
 from engine.database.projections.columns.adjacency import Direction
 from engine.database.projections.columns.properties import ABSENT, DATE, DATETIME
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.projections.texts.terms import tokenize_query
 from engine.database.query.batch import PropertyValues
 from engine.database.query.columns.labels import find_label_mask

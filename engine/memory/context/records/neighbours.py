@@ -6,7 +6,7 @@ from dataclasses import replace
 import numpy as np
 
 from engine.database.projections.columns.adjacency import RelationSteps
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.projections.texts.word_query import look_up_scores
 from engine.database.query.item_queries.typed_nodes import TypedNodes
 from engine.database.query.lazy_values import LazyGraph

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.memory.context.records.lookup import Lookup, find_identifier_terms
 from engine.text.english.records import BOUND, YEAR
 from memql.catalog.prompt_rules import NodeDisplay, ShownProperty

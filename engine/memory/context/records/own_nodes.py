@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.projections.texts.terms import tokenize_query
 from engine.memory.context.records.intent import MIN_OWN_INTENT
 from engine.memory.context.records.lookup import MAX_LISTED, SAMPLE_SIZE, Lookup, OwnNodes, RecordList

@@ -10,7 +10,7 @@ from functools import cached_property
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.tracked_items import SentenceLink, read_sentence_links, read_tags, select_sources
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.history import Histories

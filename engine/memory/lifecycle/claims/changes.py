@@ -5,7 +5,7 @@ from dataclasses import dataclass, field, fields
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.read.node_names import NameTable
 from engine.memory.lifecycle.claims.named_nodes import NodeLookup
 from engine.memory.lifecycle.claims.node_relations import Side

@@ -9,7 +9,7 @@ from itertools import chain, islice
 import numpy as np
 
 from engine.database.projections.columns.adjacency import Direction
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.claims.named_nodes import NodeLookup, exists, load_names
 from engine.memory.llm.claims.passages import Passage

@@ -6,7 +6,7 @@ writes what differs, so a crash at any point is harmless.
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
 from engine.model.commands import CONSOLIDATION_ID
 from engine.model.document_commands import PutDocument, RemoveDocument
 from engine.model.events import ItemErased, ItemRecorded, ItemRetired, StateFolded

@@ -10,7 +10,7 @@ from functools import cached_property
 import numpy as np
 
 from engine.database.projections.columns.adjacency import Direction
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.documents import analyze_documents, read_sections
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import StepContext

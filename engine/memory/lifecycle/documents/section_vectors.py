@@ -6,7 +6,7 @@ from itertools import islice
 import numpy as np
 import structlog
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_options import ANY_TIME, ReadOptions
 from engine.database.tenant_interface import TenantInterface
 from engine.database.write.recorded_vectors import VECTOR_POSITION

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Sequence
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.documents import read_sections
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import Batch, StepContext, write_state

@@ -9,7 +9,7 @@ from typing import TypeVar
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.projections.vectors.nearest import UnitVectors
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.facts.model_entries import read_known_amounts, read_known_plans

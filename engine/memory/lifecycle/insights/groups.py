@@ -8,7 +8,8 @@ from datetime import datetime
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Scope
+from engine.database.projections.columns.version_columns import Mask
+from engine.database.projections.columns.visibility import Scope
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.themes.memory_graph import Numbers, Vectors
 from engine.memory.lifecycle.themes.theme import GroupMemory, MemoryGroup

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.node_names import ORGANIZATION, NameTable
 from engine.database.read.read_view import ReadView
 from engine.text.analyzer import STOP_WORDS

@@ -9,7 +9,7 @@ from typing import Literal
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.node_names import ORGANIZATION, NameTable
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.mentions.changes import count_versions

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.node_names import NameTable
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.documents.relations import find_settled, select_derived

@@ -17,7 +17,7 @@ from typing import Any
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.query.batch import Nodes
 from engine.database.query.execution import QueryExecution
 from engine.database.query.plan_runner import run_operator

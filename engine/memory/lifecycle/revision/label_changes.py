@@ -8,6 +8,7 @@ from collections.abc import Sequence
 
 import numpy as np
 
+from engine.database.projections.columns.visibility import create_scope
 from engine.database.read.read_options import ANY_TIME
 from engine.database.read.tracked_items import list_own_versions
 from engine.database.tenant_interface import TenantInterface
@@ -41,7 +42,7 @@ def find_outdated_streams(tenant: TenantInterface, key: GroupKey | None = None) 
     marked, revised = columns.state.get(FICTION_STATE, {}), columns.state.get(_POSITION_STATE, {})
     if not (changed_at or marked):
         return []
-    scope, changed = columns.scope(columns.position, WORKER, None), tenant.position_at(changed_at)
+    scope, changed = create_scope(columns, columns.position, WORKER, None), tenant.position_at(changed_at)
     if key:
         versions = list_own_versions(scope, key.owner, "Stream")
         versions = versions[columns.column("domain")[versions] == DOMAINS.index(key.domain)]
@@ -62,7 +63,7 @@ def revise_group(context: StepContext, reader: TurnReader, key: GroupKey) -> InT
     position, settings = tenant.columns.position, tenant.catalog.settings
     streams = find_outdated_streams(tenant, key)
     for stream in streams:
-        events = tenant.columns.scope(position, WORKER, None).visible_in_stream(stream, "Event")
+        events = create_scope(tenant.columns, position, WORKER, None).visible_in_stream(stream, "Event")
         events = events[events <= tenant.columns.state.get("consolidated", {}).get(stream, 0)]
         for first in range(0, len(events), _EVENTS_PER_TURN):
             _apply_labels(context, events[first : first + _EVENTS_PER_TURN].tolist())

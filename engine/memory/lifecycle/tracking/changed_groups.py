@@ -5,7 +5,7 @@ from collections.abc import Iterable, Sequence, Set
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
 from engine.memory.lifecycle.backlog import AwaitedEvents
 from engine.memory.lifecycle.insights.groups import GroupKey
 from engine.memory.lifecycle.tracking.progress import POSITION_STATE

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.edited_messages import sort_memories
 from engine.database.read.read_view import ReadView
 from engine.database.read.tracked_items import find_linked_memories

@@ -5,7 +5,7 @@ from contextlib import suppress
 import numpy as np
 from pydantic import ValidationError
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
 from engine.memory.context.model_notes import belongs_to, may_have_readings
 from engine.memory.tracking.readings import Reading

@@ -10,7 +10,7 @@ import numpy as np
 from cachetools import LRUCache
 
 from engine.database.projections.columns.shared_access import isin_sorted
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.edited_messages import sort_memories
 from engine.database.read.read_view import ReadView
 from engine.database.read.time_zones import read_time_zone

@@ -9,7 +9,7 @@ from typing import TypeAlias
 import numpy as np
 import structlog
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
 from engine.database.read.tracked_items import find_linked_memories, read_tracked_items
 from engine.memory.lifecycle.batch import WORKER, StepContext, is_temporary

@@ -16,6 +16,7 @@ from functools import partial
 import numpy as np
 import structlog
 
+from engine.database.projections.columns.visibility import create_scope
 from engine.database.read.read_options import ANY_TIME
 from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.batch import WORKER, StepContext, write_state
@@ -139,7 +140,7 @@ class FactWorker(RetryingWorker):
 
     def count_waiting(self) -> WaitingEvents:
         columns = self._tenant.columns
-        return count_waiting(columns.scope(columns.position, WORKER, None), self._clock.now())
+        return count_waiting(create_scope(columns, columns.position, WORKER, None), self._clock.now())
 
     def is_delayed(self, owner: str) -> bool:
         """Return whether events of an owner wait because of a failure or a limit."""
@@ -276,7 +277,7 @@ class FactWorker(RetryingWorker):
         """Return the events in these ranges that still wait, now that their locks are held."""
         columns = self._tenant.columns
         rest = {root: (read_state(columns, "facts_read", root), end) for root, (_, end) in ranges.items()}
-        events: list[int] = list_events(columns.scope(columns.position, WORKER, None), rest).tolist()
+        events: list[int] = list_events(create_scope(columns, columns.position, WORKER, None), rest).tolist()
         return events
 
     # The threads of jobs

@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.node_names import NameTable
 from engine.database.read.read_options import ANY_TIME, ReadOptions
 from engine.database.read.read_view import ReadView

@@ -14,7 +14,7 @@ import orjson
 import structlog
 
 from engine.database.projections.columns.properties import LABELS, STRING_LIST
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.projections.vectors.projection import SENTENCES
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView

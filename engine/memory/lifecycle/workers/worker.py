@@ -14,7 +14,8 @@ from typing import NamedTuple
 import numpy as np
 import structlog
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
+from engine.database.projections.columns.visibility import create_scope
 from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.backlog import AwaitedEvents
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
@@ -167,7 +168,7 @@ class ConsolidationWorker(Worker):
         """Note the groups whose memories changed just before the tenant was last closed, or in another process."""
         self._changes.add_interrupted()
         columns = self._context.tenant.columns
-        pending = find_pending_events(columns.scope(columns.position, WORKER, None))
+        pending = find_pending_events(create_scope(columns, columns.position, WORKER, None))
         if len(sections := pending[columns.are_put_sections(pending)]):
             self.deferred.defer(np.concatenate([sections, sections + 1]))  # Each is followed by its memory.
 
@@ -336,7 +337,7 @@ class ConsolidationWorker(Worker):
         if len(chats) > 1:
             self._polite_until = self._clock.monotonic() + _POLITE_SECONDS
         if chats:
-            state.update_backlog(tenant.columns.scope(tenant.columns.position, WORKER, None))
+            state.update_backlog(create_scope(tenant.columns, tenant.columns.position, WORKER, None))
             chats = state.backlog.find_short_queues(tenant.columns, chats, _CHAT_EVENTS)
         self._chats = chats
         self._priorities.report(self, Priority.CHAT if chats else Priority.IMPORT, len(chats) or 1)
@@ -387,7 +388,7 @@ class ConsolidationWorker(Worker):
     def _find_preferred_owner(self) -> str | None:
         state, columns = self._context.state, self._context.tenant.columns
         if len(state.backlog.events):  # Otherwise new events gather as usual.
-            state.update_backlog(columns.scope(columns.position, WORKER, None))
+            state.update_backlog(create_scope(columns, columns.position, WORKER, None))
         backlog = state.backlog
         with self._condition:
             awaited, self._awaited_owners = self._awaited_owners, set()  # Reads that still wait ask again.

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask
+from engine.database.projections.columns.version_columns import Mask
 from engine.database.read.lookup import find_visible_item
 from engine.database.read.read_view import ReadView
 from engine.database.search.ranking import Ranking

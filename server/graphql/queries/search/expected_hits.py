@@ -14,7 +14,7 @@ import strawberry
 from strawberry import Private
 from strawberry.utils.str_converters import to_camel_case
 
-from engine.database.projections.columns.visibility import Mask
+from engine.database.projections.columns.version_columns import Mask
 from engine.database.read.lookup import find_item
 from engine.database.search.ranking import Ranking
 from engine.database.search.ways import DescribedWay, describe_way

@@ -16,7 +16,7 @@ from graphql import FieldNode
 from numpy.typing import NDArray
 from strawberry import Private
 
-from engine.database.projections.columns.visibility import Mask
+from engine.database.projections.columns.version_columns import Mask
 from engine.database.query.item_queries.adopted_nodes import list_stored_kinds, select_kinds
 from engine.database.query.read_times import list_time_notices
 from engine.database.read import lookup

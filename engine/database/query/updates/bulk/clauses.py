@@ -12,7 +12,7 @@ from typing import NamedTuple, TypeAlias, cast
 import numpy as np
 
 from engine.database.projections.columns.key_index import create_key
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.query.batch import Batch, Nodes
 from engine.database.query.execution import QueryExecution
 from engine.database.query.updates.bulk.properties import (

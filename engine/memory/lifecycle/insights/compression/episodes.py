@@ -7,7 +7,7 @@ from hashlib import sha256
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.insights.groups import GroupKey, group_versions
 from engine.memory.reads.doubts import read_doubts

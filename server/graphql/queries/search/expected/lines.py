@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask
+from engine.database.projections.columns.version_columns import Mask
 from engine.database.read.read_view import ReadView
 from engine.memory.context.context import WrittenContext
 from engine.memory.context.request import Request
