@@ -5,7 +5,7 @@ from typing import Any
 
 from pydantic import BaseModel, ConfigDict, Field, ValidationError
 
-from memql.catalog.catalog import QUERY_PROPERTY
+from memql.catalog.kinds import QUERY_PROPERTY
 from memql.types.values import FOREVER
 
 MAX_LINKED_NODES = 100

@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 
 from engine.model.state import ItemState
-from memql.catalog.catalog import CALL_KIND, is_lookalike
+from memql.catalog.kinds import CALL_KIND, is_lookalike
 
 WRITTEN_KEY, MAX_WRITTEN_NODES = "_written", 10
 """The entry in the output of an own mutation with the versions of the nodes that it has written, by their IDs."""

@@ -17,7 +17,7 @@ from typing import Literal, NamedTuple, TypeAlias, cast
 import orjson
 
 from engine.model.state import ItemState
-from memql.catalog.catalog import CLAIM_KIND, is_lookalike
+from memql.catalog.kinds import CLAIM_KIND, is_lookalike
 from memql.types.values import Value, micros
 
 SUBJECT, OBJECT = "SUBJECT", "OBJECT"

@@ -23,7 +23,8 @@ from engine.model.state import ItemState
 from engine.model.statement_reads import StatementReads
 from engine.model.write_budget import WriteBudget
 from memql.catalog.access_rules import is_team_owner
-from memql.catalog.catalog import PROPERTY_NAME, STATE
+from memql.catalog.catalog import PROPERTY_NAME
+from memql.catalog.kinds import STATE
 from memql.types.values import ValueMismatch, instant, parse_instant, read_utc_offset
 
 

@@ -9,8 +9,9 @@ from dataclasses import asdict, dataclass, field, replace
 from types import MappingProxyType
 from typing import ClassVar, TypeAlias, get_args
 
-from memql.catalog.catalog import COMMON_PROPERTIES, Catalog, Kind, Property, RelationKind
+from memql.catalog.catalog import Catalog
 from memql.catalog.indexes import IndexDefinition, IndexType
+from memql.catalog.kinds import COMMON_PROPERTIES, Kind, Property, RelationKind
 from memql.catalog.partitions import Partition, PartitionMap
 from memql.catalog.predicates import Predicate
 from memql.catalog.tenant_settings import DEFAULT_LABELS, TenantSettings

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from engine.model.events import Event, ItemRecorded
 from engine.model.state import ItemState
-from memql.catalog.catalog import RESPONSE_KIND, SHAREABLE_KINDS
+from memql.catalog.kinds import RESPONSE_KIND, SHAREABLE_KINDS
 from memql.types.values import Value
 
 ORGANIZATION = ""

@@ -5,7 +5,7 @@ from itertools import pairwise
 
 from engine.model.events import ItemRecorded
 from engine.model.state import ItemState
-from memql.catalog.catalog import ANNOTATION_PROPERTY, MODEL_LABELS, PINNED
+from memql.catalog.kinds import ANNOTATION_PROPERTY, MODEL_LABELS, PINNED
 
 _WITHOUT_LABELS = dict.fromkeys((PINNED, ANNOTATION_PROPERTY, MODEL_LABELS))
 

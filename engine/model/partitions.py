@@ -20,7 +20,7 @@ from engine.model.events import (
 )
 from engine.model.state import ItemState
 from memql.catalog.access_rules import is_team_owner
-from memql.catalog.catalog import RULE_KIND, RUN_KIND
+from memql.catalog.kinds import RULE_KIND, RUN_KIND
 from memql.catalog.partitions import Partition
 from memql.errors import Refusal
 

@@ -43,7 +43,7 @@ from engine.model.relation_runs import MIN_RUN_ROWS, RUN_TAG, RelationRun, decod
 from engine.model.retained_items import Retention
 from engine.model.state import ItemState, create_item_state
 from memql.catalog.access_rules import is_team_owner
-from memql.catalog.catalog import CALL_KIND, is_lookalike
+from memql.catalog.kinds import CALL_KIND, is_lookalike
 from memql.catalog.tenant_settings import DEFAULT_LABELS
 from memql.catalog.type_constraints import TypeConstraints
 from memql.errors import Problem

@@ -3,7 +3,7 @@
 from typing import Literal, TypeAlias
 
 from engine.model.state import ItemState
-from memql.catalog.catalog import TRACKED_CATEGORIES, WORK_KINDS
+from memql.catalog.kinds import TRACKED_CATEGORIES, WORK_KINDS
 
 Sort: TypeAlias = Literal["task", "goal", "amount", "thread", "statement"]
 TRACKED_KINDS = (*WORK_KINDS, "Insight")

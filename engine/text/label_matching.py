@@ -5,7 +5,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from engine.text.annotated_text import AnnotatedText
 from engine.text.labels.labels import CONTENT_LABELS, MIN_PROBABILITY, Act, Label, Subject
 from engine.text.passages import Span
-from memql.catalog.catalog import MODEL_LABELS
+from memql.catalog.kinds import MODEL_LABELS
 from memql.types.values import Value
 
 

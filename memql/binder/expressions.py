@@ -17,7 +17,7 @@ from memql.binder.type_checker import (
     check_operand,
     describe_type,
 )
-from memql.catalog.catalog import STATE
+from memql.catalog.kinds import STATE
 from memql.errors import Span, suggest_name
 from memql.functions import FUNCTIONS, OPERATORS, Function
 from memql.ir import Expression, visitor

@@ -4,7 +4,8 @@ from collections.abc import Collection, Iterable, Mapping
 
 from memql.binder.scope import BindingContext
 from memql.binder.type_checker import describe_type
-from memql.catalog.catalog import ADDED_STATE, ANSWER_KIND, CALL_KIND, STATE, Catalog, Property
+from memql.catalog.catalog import Catalog
+from memql.catalog.kinds import ADDED_STATE, ANSWER_KIND, CALL_KIND, STATE, Property
 from memql.errors import Span, suggest_name
 from memql.syntax import ast
 from memql.syntax.traversal import walk_syntax

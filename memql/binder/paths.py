@@ -5,7 +5,7 @@ from collections.abc import Iterable, Sequence, Set
 from memql import ir
 from memql.binder.names import plain_kinds
 from memql.binder.scope import BindingContext, VariableScope
-from memql.catalog.catalog import USUAL_ENDS
+from memql.catalog.kinds import USUAL_ENDS
 from memql.errors import Span
 from memql.ir import Variable, visitor
 from memql.syntax import ast

@@ -13,7 +13,7 @@ from memql import ir
 from memql.binder.constants import bind_constant
 from memql.binder.scope import BindingContext
 from memql.binder.type_checker import check_span, check_time
-from memql.catalog.catalog import LASTING
+from memql.catalog.kinds import LASTING
 from memql.ir import Expression, ReadTime, RelationStep, Variable
 from memql.syntax import ast
 from memql.types.expression_types import BOOLEAN

@@ -11,7 +11,7 @@ from memql.binder.outer_variables import resolve_searched_name
 from memql.binder.read_times import bind_times, clause_time
 from memql.binder.scope import BindingContext, VariableScope
 from memql.binder.type_checker import check_operand, describe_type
-from memql.catalog.catalog import SEARCHABLE_TYPES, Kind
+from memql.catalog.kinds import SEARCHABLE_TYPES, Kind
 from memql.errors import suggest_name
 from memql.ir import Expression, Variable, visitor
 from memql.syntax import ast

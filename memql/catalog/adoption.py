@@ -3,7 +3,8 @@ items of the kind, and its properties have their types there too."""
 
 from collections.abc import Iterable, Mapping
 
-from memql.catalog.catalog import Catalog, Property
+from memql.catalog.catalog import Catalog
+from memql.catalog.kinds import Property
 from memql.types.plain_nodes import PLAIN_KIND
 
 

@@ -15,7 +15,8 @@ A node of a tenant's own graph gets the first of these that it has:
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from memql.catalog.catalog import ANSWER_KIND, CALL_KIND, Catalog
+from memql.catalog.catalog import Catalog
+from memql.catalog.kinds import ANSWER_KIND, CALL_KIND
 from memql.types.plain_nodes import list_labels
 from memql.types.values import Value, to_plain_json
 

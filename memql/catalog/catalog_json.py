@@ -5,7 +5,8 @@ from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Any
 
-from memql.catalog.catalog import Catalog, Kind, Property, RelationKind
+from memql.catalog.catalog import Catalog
+from memql.catalog.kinds import Kind, Property, RelationKind
 from memql.catalog.predicates import PREDICATES, Predicate
 from memql.errors import Refusal, invalid
 from memql.types.plain_nodes import PlainNames

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Sequence
 from datetime import datetime
 
-from memql.catalog.catalog import LASTING
+from memql.catalog.kinds import LASTING
 from memql.functions.function import ArgumentTypes, Function
 from memql.functions.graphs import require_entity
 from memql.types.expression_types import Type, list_of

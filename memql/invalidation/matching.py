@@ -12,7 +12,7 @@ of floats), every new version counts, since it comes after the older ones.
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 
-from memql.catalog.catalog import UNRELATED_TO_MEANING
+from memql.catalog.kinds import UNRELATED_TO_MEANING
 from memql.ir import Expression
 from memql.syntax import ast
 

@@ -8,7 +8,8 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Literal, TypeAlias
 
-from memql.catalog.catalog import SEARCHABLE_TYPES, Catalog
+from memql.catalog.catalog import Catalog
+from memql.catalog.kinds import SEARCHABLE_TYPES
 from memql.functions import AGGREGATES, FUNCTIONS, ISO_GQL_NAMES, SCORES
 from memql.functions.procedures import PROCEDURES
 from memql.language_service.keyword_docs import FUSION_DOCS, KEYWORD_DOCS, STAGE_DOCS

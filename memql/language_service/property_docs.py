@@ -6,7 +6,8 @@ from dataclasses import dataclass
 from memql.binder.calls import SCORE_PARTS
 from memql.binder.names import property_type
 from memql.binder.scope import BindingContext
-from memql.catalog.catalog import REJECTION_REASONS, STATE, Catalog, Kind, RelationKind
+from memql.catalog.catalog import Catalog
+from memql.catalog.kinds import REJECTION_REASONS, STATE, Kind, RelationKind
 from memql.functions.times import COMPONENT_NAMES, DATE_COMPONENT_NAMES
 from memql.language_service.visible_variables import SCORE
 from memql.syntax.ast import NO_LOCATION

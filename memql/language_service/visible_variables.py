@@ -9,7 +9,8 @@ from dataclasses import dataclass, field
 from memql.binder.calls import SCORE_PARTS
 from memql.binder.names import can_have_stream, property_type
 from memql.binder.scope import BindingContext
-from memql.catalog.catalog import STATE, Catalog
+from memql.catalog.catalog import Catalog
+from memql.catalog.kinds import STATE
 from memql.functions import SCORES, find_aggregate, find_function
 from memql.language_service.token_context import CLAUSES, MAX_LOOKBACK, WRITE_VERBS, TokenContext
 from memql.syntax.ast import NO_LOCATION

@@ -8,7 +8,7 @@ from collections.abc import Set
 from dataclasses import replace
 
 from memql import ir
-from memql.catalog.catalog import LASTING
+from memql.catalog.kinds import LASTING
 from memql.catalog.statistics import UNKNOWN, Statistics
 from memql.functions import FUNCTIONS
 from memql.ir import Variable, visitor

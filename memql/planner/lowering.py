@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import Any, TypeVar
 
 from memql import ir
-from memql.catalog.catalog import LASTING
+from memql.catalog.kinds import LASTING
 from memql.ir import Expression, Variable, visitor
 from memql.ir.updates import Transactions, UpdateClause
 from memql.ir.write_steps import WriteClause

@@ -12,7 +12,7 @@ from engine.database.read.read_view import ReadView
 from engine.database.write.decide.validation import MAX_PROBLEMS
 from engine.limits import Limits
 from engine.runtime.refusals import RefusedError
-from memql.catalog.catalog import CALL_KIND, Kind
+from memql.catalog.kinds import CALL_KIND, Kind
 from memql.errors import Problem, Reason, Refusal, over_limit
 from server.config.request_limits import RequestLimits
 from server.typedefs.computed import compute_values

@@ -16,7 +16,7 @@ from graphql import (
     ObjectTypeDefinitionNode,
 )
 
-from memql.catalog.catalog import ADDED_KINDS, KINDS
+from memql.catalog.kinds import ADDED_KINDS, KINDS
 from memql.errors import Reason, Refusal, suggest_name
 from memql.types.plain_nodes import ACCESS_PROPERTIES
 from server.typedefs import access_rules

@@ -6,7 +6,8 @@ from dataclasses import replace
 
 from engine.database.write.decide.placement import SPANS_PARTITIONS
 from engine.model.events import KindDeclared, RelationKindDeclared, apply_declaration
-from memql.catalog.catalog import ADDED_KINDS, RESERVED, Catalog
+from memql.catalog.catalog import Catalog
+from memql.catalog.kinds import ADDED_KINDS, RESERVED
 from memql.compiler import CompiledQuery, compile_query
 from memql.errors import Problem, Refusal
 from memql.planner import operators

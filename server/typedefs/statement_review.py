@@ -9,7 +9,8 @@ from typing import Literal, NamedTuple, TypeAlias
 
 from memql import ir
 from memql.catalog.access_rules import NO_RULE, AccessRule, Operation
-from memql.catalog.catalog import COMMON_PROPERTIES, STATE, Catalog
+from memql.catalog.catalog import Catalog
+from memql.catalog.kinds import COMMON_PROPERTIES, STATE
 from memql.errors import is_typo, suggest_name
 from memql.functions.function import describe_value
 from memql.ir import updates

@@ -22,7 +22,7 @@ from engine.memory.lifecycle.workers.vector_worker import VectorWorker
 from engine.model.commands import Embedding, EraseItem, NameEntity, Principal, Remember
 from engine.model.record_format import Receipt, Record, decode_record
 from engine.tenant.tenant import Tenant
-from memql.catalog.catalog import LASTING
+from memql.catalog.kinds import LASTING
 from memql.errors import Refusal
 from tests.harness.files import find_in_files
 from tests.harness.ledger import SteppingClock

@@ -3,7 +3,7 @@
 The sentences are model-written. They are plain cases, which any later way of reading messages has to get right.
 """
 
-from memql.catalog.catalog import ANNOTATION_PROPERTY
+from memql.catalog.kinds import ANNOTATION_PROPERTY
 from tests.harness.waiting import wait_until
 from tests.releases import sample_chats
 from tests.releases.sample_chats import mutate, say

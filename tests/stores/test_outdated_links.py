@@ -10,7 +10,7 @@ from engine.memory.lifecycle.proposals.outdated_links import link_possibly_outda
 from engine.memory.lifecycle.state import ConsolidationState
 from engine.model.catalog_commands import DeclareRelationKind
 from engine.model.commands import EraseItem, RetireItem, RetireRelation
-from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
+from memql.catalog.kinds import POSSIBLY_OUTDATED_BY
 from tests.harness.worlds.consolidation import ADMIN, BO, World
 
 FIRST, LATER = "I live in Ghent.", "The boxes are finally unpacked."

@@ -15,7 +15,7 @@ from engine.database.analytics.periods import PeriodRequest
 from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
 from engine.database.read.search_counts import QUARTER_HOUR, SearchCounts
-from memql.catalog.catalog import ANSWER_KIND
+from memql.catalog.kinds import ANSWER_KIND
 
 TimeField: TypeAlias = Literal["valid_from", "recorded_at"]
 

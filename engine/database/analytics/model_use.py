@@ -11,7 +11,7 @@ from engine.database.projections.columns.properties import INTEGER, STRING, Prop
 from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
 from engine.model.events import StateFolded
-from memql.catalog.catalog import FEEDBACK, RUN_KIND
+from memql.catalog.kinds import FEEDBACK, RUN_KIND
 
 _ANSWERS_PER_CHECK, _RECORDS_PER_CHECK = 1_000, 20_000
 """Read between two checks of the deadline."""

@@ -13,7 +13,7 @@ from engine.database.read.read_view import ReadView
 from engine.database.read.tracked_items import list_own_versions, read_sentence_links, read_tracked_items
 from engine.model.state import ItemState
 from engine.text.speakers import THE_USER, find_speaker
-from memql.catalog.catalog import FINISHED_STATUSES, WORK_KINDS
+from memql.catalog.kinds import FINISHED_STATUSES, WORK_KINDS
 
 _WEIGHT = 0.5
 """That of a link to an item: less than that of a fact."""

@@ -63,7 +63,7 @@ from engine.model.record_format import (
     read_item_frames,
 )
 from engine.model.state import NEVER, ItemState, RelationState
-from memql.catalog.catalog import LASTING
+from memql.catalog.kinds import LASTING
 from memql.types.values import properties_to_json
 
 _ITEM = ", ".join(f"i.{name}" for name in ITEM_COLUMNS)

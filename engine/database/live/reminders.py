@@ -20,7 +20,7 @@ from engine.model.commands import Principal
 from engine.model.tracked_items import is_key_of_tracked_work
 from engine.runtime.refusals import unwrap
 from engine.text.time_expressions import DAY
-from memql.catalog.catalog import WORK_KINDS
+from memql.catalog.kinds import WORK_KINDS
 from memql.types.values import FOREVER, micros
 
 _QUERY = """

@@ -6,7 +6,7 @@ from engine.database.query.queries import QueryRequest, collect_items, open_resu
 from engine.database.read.read_options import ReadOptions
 from engine.database.tenant_interface import TenantInterface
 from engine.model.commands import CreateGrant, Principal
-from memql.catalog.catalog import SHAREABLE_KINDS
+from memql.catalog.kinds import SHAREABLE_KINDS
 
 
 def add_query_results(

@@ -20,7 +20,7 @@ from engine.database.query.execution import QueryExecution
 from engine.database.read.draft_view import DraftView
 from engine.database.read.read_view import ReadView
 from engine.database.read.readable_types import find_readable_types
-from memql.catalog.catalog import Kind, RelationKind
+from memql.catalog.kinds import Kind, RelationKind
 from memql.types.plain_nodes import PLAIN_KIND, list_labels
 from memql.types.values import Value, type_of
 

@@ -16,7 +16,7 @@ from engine.database.read import authors
 from engine.database.read.activation import read_activation
 from engine.database.read.read_view import ReadView
 from engine.model.state import ItemState, RelationState
-from memql.catalog.catalog import COUNTERS, STATE
+from memql.catalog.kinds import COUNTERS, STATE
 from memql.functions import UndefinedResultError
 from memql.types.graph_values import Change, Node, Relation
 from memql.types.plain_nodes import PLAIN_KIND

@@ -28,7 +28,7 @@ from engine.model.documents import is_section, read_body
 from engine.model.events import Event, ItemRecorded, ItemRetired
 from engine.model.state import ItemState, RelationState, create_item_state
 from engine.model.tracked_items import read_sort
-from memql.catalog.catalog import ANNOTATION_PROPERTY, ANSWER_KIND, ANSWERED_FROM, PINNED
+from memql.catalog.kinds import ANNOTATION_PROPERTY, ANSWER_KIND, ANSWERED_FROM, PINNED
 
 SourceChange: TypeAlias = Literal["corrected", "superseded", "forgotten"]
 

@@ -10,7 +10,7 @@ from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
 from engine.model.documents import is_section, read_body, read_document_details, read_order
 from engine.model.state import ItemState
-from memql.catalog.catalog import LINKS_TO
+from memql.catalog.kinds import LINKS_TO
 from memql.types.values import Value
 
 T = TypeVar("T")

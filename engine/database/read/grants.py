@@ -6,7 +6,7 @@ from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.read.read_view import ReadView
 from engine.model.grant import read_grant
 from engine.model.state import ItemState
-from memql.catalog.catalog import GRANT_KIND, RESPONSE_KIND, SHAREABLE_KINDS
+from memql.catalog.kinds import GRANT_KIND, RESPONSE_KIND, SHAREABLE_KINDS
 
 
 def find_grants(view: ReadView, *, is_received: bool | None, is_pending: bool | None = None) -> Numbers:

@@ -8,7 +8,7 @@ from engine.database.projections.columns.adjacency import Adjacency
 from engine.database.projections.columns.version_columns import Columns, Mask, Numbers
 from engine.model import events as ev
 from engine.model.record_format import Record
-from memql.catalog.catalog import RUN_KIND
+from memql.catalog.kinds import RUN_KIND
 
 
 def are_private(columns: Columns, versions: Numbers) -> Mask:

@@ -13,7 +13,7 @@ from engine.database.read.edited_messages import rank_memories
 from engine.database.read.read_view import ReadView
 from engine.model.state import ItemState, RelationState
 from engine.model.tracked_items import METHOD, TRACKED_KINDS, read_sort
-from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
+from memql.catalog.kinds import POSSIBLY_OUTDATED_BY
 from memql.text.cleaning import clean_message
 
 _INSIGHT_METHODS = (METHOD, "model_summary")

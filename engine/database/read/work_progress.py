@@ -5,7 +5,7 @@ from graphlib import TopologicalSorter
 
 from engine.database.read.read_view import ReadView
 from engine.model.state import ItemState
-from memql.catalog.catalog import WORK_KINDS
+from memql.catalog.kinds import WORK_KINDS
 
 
 def compute_progress(view: ReadView, items: Sequence[ItemState]) -> Mapping[int, float | None]:

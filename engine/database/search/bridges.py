@@ -20,7 +20,7 @@ from engine.model.documents import read_body, read_headings, read_metadata
 from engine.model.state import ItemState
 from engine.text.passages import Span
 from engine.text.sentences import find_sentences
-from memql.catalog.catalog import UNRELATED_TO_MEANING
+from memql.catalog.kinds import UNRELATED_TO_MEANING
 
 MAX_MENTIONS = 128
 """A name with more mentions leads only to the documents about it."""

@@ -59,7 +59,8 @@ from engine.model.record_format import (
 from engine.model.state import NEVER, ItemState, RelationState
 from engine.runtime.clock import ULID_ENTROPY_BYTES, Clock, generate_id
 from engine.runtime.refusals import RefusedError
-from memql.catalog.catalog import STREAM_KINDS, Catalog
+from memql.catalog.catalog import Catalog
+from memql.catalog.kinds import STREAM_KINDS
 from memql.catalog.partitions import HOME
 from memql.errors import Problem, Reason, Refusal, conflict, invalid
 

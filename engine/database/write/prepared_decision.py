@@ -17,7 +17,7 @@ from engine.model.events import (
     VersionsErased,
 )
 from engine.model.item_names import item_names, normalize_name
-from memql.catalog.catalog import ANSWERED_FROM, CITED_WITH, LINKS_TO, RETRIEVED_WITH
+from memql.catalog.kinds import ANSWERED_FROM, CITED_WITH, LINKS_TO, RETRIEVED_WITH
 from memql.errors import Refusal, conflict
 
 FIRST_PROVISIONAL = 2**48

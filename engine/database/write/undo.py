@@ -47,7 +47,7 @@ from engine.model.record_format import Record
 from engine.model.state import ItemState, RelationState
 from engine.model.tracked_items import is_tracked, read_first_memory
 from engine.runtime.refusals import RefusedError
-from memql.catalog.catalog import ANSWERED_FROM, CITED_WITH, RULE_KIND, RUN_KIND
+from memql.catalog.kinds import ANSWERED_FROM, CITED_WITH, RULE_KIND, RUN_KIND
 from memql.catalog.type_constraints import NO_TYPES
 from memql.errors import Problem, Reason, Refusal, conflict, forbidden, invalid, not_found, unavailable
 from memql.types.plain_nodes import PLAIN_KIND

@@ -20,7 +20,7 @@ from engine.model.local_time import to_local, utc_offset
 from engine.model.state import ItemState
 from engine.model.tracked_items import read_sort
 from engine.text.time_expressions import has_time_phrase
-from memql.catalog.catalog import FINISHED_STATUSES
+from memql.catalog.kinds import FINISHED_STATUSES
 from memql.text.cleaning import clean_message
 from memql.types.values import FOREVER
 

@@ -13,7 +13,7 @@ from engine.memory.context.messages import Sentence
 from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
 from engine.text.event_text import clean_content
-from memql.catalog.catalog import READING_KIND
+from memql.catalog.kinds import READING_KIND
 
 _NOTES_PER_REQUEST = 8
 

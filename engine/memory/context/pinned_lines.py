@@ -35,7 +35,7 @@ from engine.model.state import ItemState
 from engine.model.tracked_items import read_sort
 from engine.text.labels.labels import Act
 from engine.text.time_expressions import DAY
-from memql.catalog.catalog import PINNED
+from memql.catalog.kinds import PINNED
 
 _NO_CONDITION = Condition()
 _RETOLD_TERMS = 6

@@ -18,7 +18,7 @@ from engine.memory.context.statements.tastes import SUBJECTS, read_things
 from engine.memory.profiles.profile import Profile, Quotation
 from engine.memory.profiles.sections import Section
 from engine.text.labels.labels import LASTING, TASKS, Act, Ask
-from memql.catalog.catalog import FINISHED_STATUSES, MODEL_LABELS
+from memql.catalog.kinds import FINISHED_STATUSES, MODEL_LABELS
 from memql.catalog.predicates import PREDICATES
 
 _MIN_LASTING, _MIN_READ_LASTING, _MIN_PASSING = 0.1, 0.2, 0.3

@@ -13,7 +13,7 @@ from engine.database.read.tracked_items import read_tags
 from engine.memory.lessons.signatures import Signature, read_signature
 from engine.model.references import DOMAINS, Domain
 from engine.model.state import ItemState
-from memql.catalog.catalog import LESSON_CATEGORY
+from memql.catalog.kinds import LESSON_CATEGORY
 
 LESSON_DOMAIN: Domain = "agent"
 KEY_PREFIX = f"{LESSON_CATEGORY}:"

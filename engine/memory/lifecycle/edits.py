@@ -18,7 +18,7 @@ from engine.model.commands import EDITS_ID, Curate, Principal, ReviseItem
 from engine.model.state import ItemState
 from engine.model.tracked_items import quotes_event
 from engine.text.corrections import differ_by_typos, join_words, repeat_correction
-from memql.catalog.catalog import ANNOTATION_PROPERTY
+from memql.catalog.kinds import ANNOTATION_PROPERTY
 from memql.types.values import instant
 
 _REASON = "it was set by hand before its message was edited"

@@ -17,7 +17,7 @@ from engine.text.event_text import clean_content, read_content
 from engine.text.fact_conversion import create_message
 from engine.text.label_matching import blank_spans, find_labelled, overlaps, read_labels
 from engine.text.passages import Span
-from memql.catalog.catalog import FICTION_STATE
+from memql.catalog.kinds import FICTION_STATE
 
 IGNORED_STATE = "ignored_sentences"
 """Of an event, the digest of the sentences that were left out. If they change, it is read for facts again."""

@@ -25,7 +25,7 @@ from engine.runtime.priorities import current_turn
 from engine.runtime.refusals import RefusedError, describe_for_log
 from engine.runtime.turns import InTurns
 from engine.text.time_expressions import DAY
-from memql.catalog.catalog import CALL_KIND, LESSON_CATEGORY
+from memql.catalog.kinds import CALL_KIND, LESSON_CATEGORY
 from memql.errors import Reason
 from memql.types.values import FOREVER, instant
 

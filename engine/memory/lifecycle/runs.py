@@ -14,7 +14,7 @@ from engine.model.commands import AddItem, StateInput
 from engine.model.state import ItemState
 from engine.runtime.refusals import unwrap
 from engine.text.annotation import Reader
-from memql.catalog.catalog import RUN_KIND
+from memql.catalog.kinds import RUN_KIND
 from memql.types.values import Value
 
 STEPS_VERSION, STEPS_WITHOUT_READER = 6, 5

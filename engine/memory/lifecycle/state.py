@@ -20,7 +20,7 @@ from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from engine.text.gazetteer import ORGANIZATION, Gazetteer
 from engine.text.link_index import LinkIndex
-from memql.catalog.catalog import RUN_KIND
+from memql.catalog.kinds import RUN_KIND
 from memql.types.values import FOREVER
 
 _MEMORY_BATCH = 64

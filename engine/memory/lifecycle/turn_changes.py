@@ -28,7 +28,7 @@ from engine.model.tracked_items import read_first_memory, read_sort
 from engine.text.labels.labels import Act
 from engine.text.sentences import find_sentences
 from engine.text.speakers import is_from_person
-from memql.catalog.catalog import FINISHED_STATUSES, PINNED, POSSIBLY_OUTDATED_BY
+from memql.catalog.kinds import FINISHED_STATUSES, PINNED, POSSIBLY_OUTDATED_BY
 from memql.text.cleaning import clean_message
 from memql.types.values import FOREVER
 

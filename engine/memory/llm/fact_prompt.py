@@ -19,7 +19,7 @@ from engine.memory.tracking.amounts.amount import Period
 from engine.model.local_time import local_time
 from engine.text.roles import read_role
 from engine.text.speakers import find_speaker, is_from_person
-from memql.catalog.catalog import STATUSES
+from memql.catalog.kinds import STATUSES
 from memql.catalog.predicates import FACT_CATEGORIES, Predicate
 
 PROMPT_VERSION = 7

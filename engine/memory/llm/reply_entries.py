@@ -19,7 +19,7 @@ from engine.model.local_time import local_time
 from engine.text.control_characters import blank_control_characters
 from engine.text.event_text import read_content
 from engine.text.folding import fold
-from memql.catalog.catalog import FINISHED_STATUSES
+from memql.catalog.kinds import FINISHED_STATUSES
 from memql.errors import Problem
 
 _MAX_UNIT_CHARACTERS, _MAX_OCCASION_CHARACTERS, _MAX_YEARS = 20, 40, 100

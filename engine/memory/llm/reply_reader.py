@@ -37,7 +37,7 @@ from engine.text.annotation import Attribution
 from engine.text.control_characters import blank_control_characters
 from engine.text.labels.labels import MIN_PROBABILITY, Act
 from engine.text.time_expressions import DAY
-from memql.catalog.catalog import STATUSES
+from memql.catalog.kinds import STATUSES
 from memql.catalog.predicates import Predicate
 from memql.errors import Problem
 from memql.types.values import iso

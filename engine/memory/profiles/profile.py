@@ -18,7 +18,7 @@ from engine.model.instruction_scope import RequestedScope, is_in_scope, read_sco
 from engine.model.local_time import to_local, utc_offset
 from engine.model.state import ItemState, RelationState
 from engine.text.speakers import is_from_other
-from memql.catalog.catalog import READING_KIND
+from memql.catalog.kinds import READING_KIND
 from memql.text.cleaning import clean_text
 from memql.types.values import micros
 

@@ -21,7 +21,7 @@ from engine.text.english.circumstances import UNCLEAR_OBJECT
 from engine.text.facts.vocabulary import is_trait
 from engine.text.labels.classifier import load_word_classifier
 from engine.text.labels.labels import Act
-from memql.catalog.catalog import MODEL_LABELS, PINNED
+from memql.catalog.kinds import MODEL_LABELS, PINNED
 from memql.types.values import Value
 
 Claim: TypeAlias = Mapping[str, Value]

@@ -16,7 +16,7 @@ from engine.model.documents import is_always_document
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState
 from memql.catalog.access_rules import is_team_owner
-from memql.catalog.catalog import PINNABLE_KINDS, PINNED
+from memql.catalog.kinds import PINNABLE_KINDS, PINNED
 
 _CACHE_KEY = "\1always"
 """No owner has this name, so no erasure discards the entry."""

@@ -9,7 +9,7 @@ from engine.database.read.lineage import find_source_spans
 from engine.database.read.read_view import ReadView
 from engine.memory.reads.overrides import tell_erased_facts
 from engine.model.state import ItemState, RelationState
-from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
+from memql.catalog.kinds import POSSIBLY_OUTDATED_BY
 from memql.text.cleaning import clean_message
 
 

@@ -4,7 +4,7 @@ import numpy as np
 
 from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.read.read_view import ReadView
-from memql.catalog.catalog import FICTION, FICTION_STATE
+from memql.catalog.kinds import FICTION, FICTION_STATE
 
 
 def may_have_fiction(view: ReadView) -> bool:

@@ -23,7 +23,7 @@ from engine.text.corrections import has_phrase
 from engine.text.gazetteer import is_extracted
 from engine.text.noise_filter import Noise
 from engine.text.speakers import is_kept_out
-from memql.catalog.catalog import ANSWER_KIND, CALL_KIND, CLAIM_KIND
+from memql.catalog.kinds import ANSWER_KIND, CALL_KIND, CLAIM_KIND
 
 
 def withhold_hidden(view: ReadView) -> ReadView:

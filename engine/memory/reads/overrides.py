@@ -23,7 +23,7 @@ from engine.text.corrections import has_similar_phrase, join_words
 from engine.text.fact_extractor import ExtractedFact
 from engine.text.label_matching import overlaps
 from engine.text.passages import Span
-from memql.catalog.catalog import PINNED
+from memql.catalog.kinds import PINNED
 from memql.types.values import Value
 
 INHERITED = "memql_inherited"

@@ -16,7 +16,7 @@ from engine.model.tracked_items import quotes_event, read_sort
 from engine.text.gazetteer import ORGANIZATION
 from engine.text.labels.labels import Act
 from engine.text.speakers import is_from_person
-from memql.catalog.catalog import MODEL_LABELS, PINNABLE_KINDS, PINNED
+from memql.catalog.kinds import MODEL_LABELS, PINNABLE_KINDS, PINNED
 from memql.types.values import FOREVER
 
 STATEMENTS_STATE = "statements_since"

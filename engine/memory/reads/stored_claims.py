@@ -12,7 +12,7 @@ from engine.database.read.read_view import ReadView
 from engine.model.claims import APPLIED, SUBJECT, Claim, is_claim, read_claim, sort_claims
 from engine.model.documents import is_section
 from engine.model.state import ItemState, RelationState
-from memql.catalog.catalog import CLAIM_KIND
+from memql.catalog.kinds import CLAIM_KIND
 
 
 class ClaimLink(NamedTuple):

@@ -32,7 +32,7 @@ from engine.text.label_matching import blank_spans, overlaps, read_labels
 from engine.text.passages import Span
 from engine.text.sentences import find_sentences
 from engine.text.speakers import is_from_person
-from memql.catalog.catalog import (
+from memql.catalog.kinds import (
     ANSWERED_FROM,
     CLAIM_KIND,
     GRANT_KIND,

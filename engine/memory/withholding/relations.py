@@ -14,7 +14,7 @@ from engine.text.annotation import Surroundings
 from engine.text.labels.classifier import load_word_classifier
 from engine.text.labels.labels import Label
 from engine.text.sentences import split_sentences
-from memql.catalog.catalog import ANSWERED_FROM
+from memql.catalog.kinds import ANSWERED_FROM
 
 
 class RelationScreener:

@@ -20,7 +20,7 @@ from engine.text.annotation.reader import Reader
 from engine.text.annotation.spans import MarkedSpan, SpanKind
 from engine.text.annotation.stored import format_annotation, keep_annotation, read_annotation
 from engine.text.annotation.windows import Surroundings
-from memql.catalog.catalog import ANNOTATION_PROPERTY
+from memql.catalog.kinds import ANNOTATION_PROPERTY
 
 __all__ = [
     "ANNOTATION_PROPERTY",

@@ -14,7 +14,7 @@ from dataclasses import replace
 from engine.text.annotation.annotation import Annotation, Duration, SentenceAnnotation
 from engine.text.annotation.spans import MarkedSpan, SpanKind
 from engine.text.sentences import find_sentence_parts, find_sentences
-from memql.catalog.catalog import ANNOTATION_PROPERTY
+from memql.catalog.kinds import ANNOTATION_PROPERTY
 from memql.types.values import Value
 
 _WITHOUT_SPANS, _WITH_SPANS = "1", "2"

@@ -11,7 +11,7 @@ from memql.binder.expressions import bind_expression
 from memql.binder.names import list_properties
 from memql.binder.scope import BindingContext, VariableScope
 from memql.binder.type_checker import check_operand, check_time, describe_type
-from memql.catalog.catalog import ADDED_STATE, RESERVED, STATE
+from memql.catalog.kinds import ADDED_STATE, RESERVED, STATE
 from memql.errors import Span
 from memql.ir import Constant, Expression, Local, Parameter, Variable, visitor
 from memql.ir.write_steps import ALL_PROPERTIES, WriteStep

@@ -26,7 +26,7 @@ from memql.binder.writes.properties import (
     check_text,
     check_value_type,
 )
-from memql.catalog.catalog import Kind, RelationKind
+from memql.catalog.kinds import Kind, RelationKind
 from memql.errors import Span, suggest_name
 from memql.ir import Expression, Variable
 from memql.ir.write_steps import ALL_PROPERTIES, WriteClause, WriteOperation, WriteStep

@@ -33,7 +33,8 @@ from engine.database.query.lazy_values import LazyGraph
 from engine.database.read.read_view import ReadView
 from engine.runtime.refusals import unwrap
 from memql.binder.binder import bind_item_condition
-from memql.catalog.catalog import LASTING, Catalog
+from memql.catalog.catalog import Catalog
+from memql.catalog.kinds import LASTING
 from memql.syntax import ast
 from memql.types.comparison import and_
 from memql.types.field_values import to_comparable

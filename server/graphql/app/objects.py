@@ -10,7 +10,7 @@ import strawberry
 
 from engine.database.query.lazy_values import as_node
 from engine.database.write.type_checks import TYPE_VIOLATION
-from memql.catalog.catalog import RESERVED
+from memql.catalog.kinds import RESERVED
 from memql.errors import conflict
 from memql.types.graph_values import RELATION_PROPERTIES, entity_property
 from server.graphql.app.classes import (

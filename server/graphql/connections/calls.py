@@ -10,7 +10,7 @@ import numpy as np
 from engine.database.read.read_view import ReadView
 from engine.model.calls import is_call
 from engine.model.state import ItemState, RelationState
-from memql.catalog.catalog import CALL_KIND, CALL_WROTE
+from memql.catalog.kinds import CALL_KIND, CALL_WROTE
 from server.graphql.connections.related import load_pages
 from server.graphql.connections.response_builder import ResponseBuilder, ValueLookup
 from server.graphql.execution.selection import RequestedField, nested_fields

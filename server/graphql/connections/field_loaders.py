@@ -18,7 +18,7 @@ from engine.memory.forgetting.item_sentences import ItemSentences
 from engine.model.commands import CONSOLIDATION_ID
 from engine.model.state import ItemState
 from memql.catalog.captions import Caption, find_caption
-from memql.catalog.catalog import REJECTION_REASONS, RUN_KIND
+from memql.catalog.kinds import REJECTION_REASONS, RUN_KIND
 from server.graphql.connections import answers, calls, grants, related
 from server.graphql.connections.doubts import load_doubts
 from server.graphql.connections.lineage import load_lineage

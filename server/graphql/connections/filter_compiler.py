@@ -34,7 +34,8 @@ from engine.database.query.item_queries.own_values import contain_texts
 from engine.runtime.refusals import RefusedError
 from memql.binder.binder import bind_item_condition, bind_relation_condition
 from memql.catalog.adoption import list_declared_kinds
-from memql.catalog.catalog import RESERVED, Catalog, Kind, RelationKind
+from memql.catalog.catalog import Catalog
+from memql.catalog.kinds import RESERVED, Kind, RelationKind
 from memql.errors import Problem, Reason, Refusal, suggest_name
 from memql.syntax import ast
 from memql.types.graph_values import RELATION_PROPERTIES

@@ -16,7 +16,7 @@ from engine.database.query.item_queries.filters import filter_steps
 from engine.database.search.query_vectors import QueryVectors
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError, unwrap
-from memql.catalog.catalog import FINISHED_STATUSES, WORK_KINDS
+from memql.catalog.kinds import FINISHED_STATUSES, WORK_KINDS
 from memql.errors import invalid, over_limit
 from server.graphql.connections import pages
 from server.graphql.connections.aggregates import compute_aggregates

@@ -22,7 +22,7 @@ from engine.model.time_zones import to_zone
 from engine.runtime.refusals import RefusedError, unwrap
 from engine.tenant.tenant import Tenant
 from engine.text.citations import find_citations
-from memql.catalog.catalog import ANSWER_KIND, QUERY_PROPERTY
+from memql.catalog.kinds import ANSWER_KIND, QUERY_PROPERTY
 from memql.errors import Problem, Reason, Refusal, conflict, invalid
 from server.graphql.connections.listing import vector_stores
 from server.graphql.context import ResolverInfo

@@ -18,7 +18,7 @@ from engine.model.commands import Command, Remember, ReviseItem
 from engine.model.permissions import is_permitted_without_rule
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
-from memql.catalog.catalog import PINNABLE_KINDS, PINNED
+from memql.catalog.kinds import PINNABLE_KINDS, PINNED
 from memql.errors import Problem, Reason, Refusal, conflict, forbidden, invalid, not_found
 from server.graphql.connections.listing import vector_stores
 from server.graphql.connections.response_builder import ResponseBuilder

@@ -12,7 +12,7 @@ from engine.database.read import lookup
 from engine.database.read.answers import find_outdated_answers, find_uses
 from engine.database.read.documents import find_all_roots
 from engine.database.read.read_view import ReadView
-from memql.catalog.catalog import ANSWER_KIND, is_lookalike
+from memql.catalog.kinds import ANSWER_KIND, is_lookalike
 from server.graphql.connections.listing import Listing, vector_stores
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo

@@ -4,7 +4,7 @@ import strawberry
 
 from engine.tenant.tenant import Tenant
 from memql.catalog.catalog import Catalog as TenantCatalog
-from memql.catalog.catalog import Kind, RelationKind
+from memql.catalog.kinds import Kind, RelationKind
 from memql.errors import Refusal
 from memql.types.plain_nodes import PlainNames
 from server.graphql.context import ResolverInfo

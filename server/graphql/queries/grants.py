@@ -6,7 +6,7 @@ from typing import Annotated, Any
 import strawberry
 
 from engine.database.read.grants import find_blocks, find_grants
-from memql.catalog.catalog import GRANT_KIND, RESPONSE_KIND
+from memql.catalog.kinds import GRANT_KIND, RESPONSE_KIND
 from server.graphql.connections.listing import Listing, vector_stores
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo

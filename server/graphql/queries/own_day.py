@@ -12,7 +12,7 @@ from engine.model.state import ItemState
 from engine.model.tracked_items import is_tracked
 from engine.runtime.refusals import unwrap
 from engine.text.time_expressions import DAY
-from memql.catalog.catalog import FINISHED_STATUSES
+from memql.catalog.kinds import FINISHED_STATUSES
 from memql.types.values import FOREVER, micros
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo

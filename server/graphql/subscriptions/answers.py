@@ -15,7 +15,7 @@ from engine.model.events import ItemRecorded, ItemRetired, RelationRecorded, Rel
 from engine.model.partitions import is_shared
 from engine.model.record_format import Record
 from engine.tenant.tenant import Tenant
-from memql.catalog.catalog import ANSWER_KIND
+from memql.catalog.kinds import ANSWER_KIND
 from memql.errors import Refusal
 from server.graphql.connections.cursors import ChangeCursor, format_cursor
 from server.graphql.connections.listing import vector_stores

@@ -10,7 +10,7 @@ from strawberry.utils.str_converters import to_camel_case
 
 from engine.database.read.tracked_items import is_derived
 from engine.model.state import ItemState
-from memql.catalog.catalog import is_lookalike
+from memql.catalog.kinds import is_lookalike
 from server.graphql.execution.field_access import SHARED, read_as
 from server.graphql.execution.selection import LOADED, path_of
 from server.graphql.policy.cost import Cost

@@ -12,7 +12,7 @@ from strawberry import Private
 from strawberry.scalars import JSON
 
 from engine.model.state import ItemState, RelationState
-from memql.catalog.catalog import REJECTION_REASONS
+from memql.catalog.kinds import REJECTION_REASONS
 from server.graphql.execution.field_access import SHARED, read_as
 from server.graphql.execution.selection import LOADED, Path, path_of
 from server.graphql.policy.cost import Cost

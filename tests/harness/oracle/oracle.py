@@ -16,7 +16,7 @@ from engine.database.read.read_view import ReadView
 from engine.model.commands import Principal
 from engine.model.state import ItemState, RelationState
 from memql import ir
-from memql.catalog.catalog import RELATIONS
+from memql.catalog.kinds import RELATIONS
 from memql.errors import REQUIREMENT_FAILED
 from memql.functions import AGGREGATES, UndefinedResultError
 from memql.interpreter import Evaluator, evaluation_error

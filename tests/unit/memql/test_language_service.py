@@ -6,7 +6,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from memql.catalog.catalog import Catalog, Kind, Property, RelationKind
+from memql.catalog.catalog import Catalog
+from memql.catalog.kinds import Kind, Property, RelationKind
 from memql.functions import AGGREGATES, FUNCTIONS
 from memql.language_service import Completion, complete, describe_word, diagnose, highlight, is_unfinished
 from memql.syntax.lexer import tokenize_leniently

@@ -3,7 +3,8 @@ alone."""
 
 import pytest
 
-from memql.catalog.catalog import Catalog, Property
+from memql.catalog.catalog import Catalog
+from memql.catalog.kinds import Property
 from memql.errors import Refusal
 from memql.explain.nullability import NULLABLE_FUNCTIONS
 from memql.explain.signature import QueryDescription, as_data, describe_query, type_text

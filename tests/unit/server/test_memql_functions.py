@@ -14,8 +14,9 @@ from pathlib import Path
 
 import pytest
 
-from memql.catalog.catalog import Catalog, Kind, Property, RelationKind
+from memql.catalog.catalog import Catalog
 from memql.catalog.catalog_json import catalog_from_json
+from memql.catalog.kinds import Kind, Property, RelationKind
 from memql.errors import Problem, Refusal, render_problem
 from memql.statement_files.formatter import format_statements, wrap_clause
 from memql.statement_files.statements import check_statements, split_statements

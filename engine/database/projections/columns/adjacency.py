@@ -33,7 +33,7 @@ from engine.model.events import RelationRecorded, RelationRetired, RelationsEras
 from engine.model.record_format import Record
 from engine.model.relation_runs import RelationRun, collapse_column
 from engine.model.state import NEVER, RelationState
-from memql.catalog.catalog import LASTING
+from memql.catalog.kinds import LASTING
 from memql.types.values import FOREVER
 
 Direction = Literal["out", "in", "any"]

@@ -14,7 +14,7 @@ from engine.model.events import ItemRecorded, RelationRecorded
 from engine.model.grant import ORGANIZATION
 from engine.model.references import DOMAINS
 from engine.model.state import NEVER, RelationState
-from memql.catalog.catalog import ANSWER_KIND, ANSWERED_FROM, is_lookalike
+from memql.catalog.kinds import ANSWER_KIND, ANSWERED_FROM, is_lookalike
 
 _ORGANIZATION_DOMAIN = DOMAINS.index("organization")
 

@@ -15,7 +15,7 @@ from engine.database.projections.columns.end_index import find_sorted
 from engine.database.projections.columns.version_columns import Columns, Numbers
 from engine.model.grant import Grant
 from engine.model.state import NEVER
-from memql.catalog.catalog import SHAREABLE_KINDS
+from memql.catalog.kinds import SHAREABLE_KINDS
 
 _ITEMS_PER_READ = 2_000
 

@@ -32,7 +32,8 @@ from engine.model.events import (
 from engine.model.grant import ORGANIZATION, Grant, GrantResponse, read_grant, read_response
 from engine.model.record_format import Record
 from memql.catalog.access_rules import is_team_owner
-from memql.catalog.catalog import ANSWER_KIND, ANSWERED_FROM, GRANT_KIND, RESPONSE_KIND, Catalog
+from memql.catalog.catalog import Catalog
+from memql.catalog.kinds import ANSWER_KIND, ANSWERED_FROM, GRANT_KIND, RESPONSE_KIND
 from memql.types.values import FOREVER
 
 _MAX_PRINCIPALS = 1_024

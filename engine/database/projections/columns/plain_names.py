@@ -24,7 +24,8 @@ from engine.model.events import RelationRecorded
 from engine.model.record_format import Record
 from engine.model.references import DOMAINS
 from engine.model.relation_runs import RelationRun, collapse_column
-from memql.catalog.catalog import LASTING, Catalog
+from memql.catalog.catalog import Catalog
+from memql.catalog.kinds import LASTING
 from memql.types.plain_nodes import PLAIN_KIND, PlainNames
 
 _Audience: TypeAlias = frozenset[str]

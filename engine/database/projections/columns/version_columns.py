@@ -25,7 +25,7 @@ from engine.model.local_time import MAX_CLOCK_SKEW
 from engine.model.record_format import Record
 from engine.model.references import DOMAINS
 from engine.model.state import NEVER, ItemState
-from memql.catalog.catalog import RULE_KIND, RUN_KIND
+from memql.catalog.kinds import RULE_KIND, RUN_KIND
 from memql.types.plain_nodes import PLAIN_KIND
 
 Numbers: TypeAlias = NDArray[np.int64]

@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 from datetime import date, datetime
 
-from memql.catalog.catalog import Property
+from memql.catalog.kinds import Property
 from memql.types.values import INT64, Value, check_text, micros
 
 SCHEMA = 6

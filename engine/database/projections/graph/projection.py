@@ -47,7 +47,7 @@ from engine.limits import Limits
 from engine.model.events import EVENTS, RelationRecorded
 from engine.model.record_format import Record
 from engine.runtime import tracing
-from memql.catalog.catalog import KINDS
+from memql.catalog.kinds import KINDS
 
 log = structlog.get_logger(__name__)
 

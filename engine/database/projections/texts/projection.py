@@ -70,7 +70,8 @@ from engine.model.events import (
 )
 from engine.model.record_format import Record
 from engine.text.passages import PASSAGE_TOKENS, Span, estimate_tokens, split_passages
-from memql.catalog.catalog import Catalog, Kind
+from memql.catalog.catalog import Catalog
+from memql.catalog.kinds import Kind
 from memql.types.plain_nodes import PLAIN_KIND
 
 FORMAT = "tantivy 0.27, 12"

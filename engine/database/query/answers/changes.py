@@ -23,7 +23,7 @@ from engine.database.read.read_view import ReadView
 from engine.model.answer_query import AnswerQuery, read_answer_query
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError, unwrap
-from memql.catalog.catalog import ANSWER_KIND, QUERY_PROPERTY
+from memql.catalog.kinds import ANSWER_KIND, QUERY_PROPERTY
 
 
 def list_query_answers(view: ReadView) -> list[ItemState]:

@@ -10,7 +10,7 @@ from engine.database.query.batch import Batch, Column, Nodes, RelationChains, li
 from engine.database.read.read_view import ReadView
 from engine.model.state import NEVER
 from memql import ir
-from memql.catalog.catalog import LASTING
+from memql.catalog.kinds import LASTING
 
 
 def overlap_mask(view: ReadView, condition: ir.VersionOverlap, batch: Batch) -> Mask:

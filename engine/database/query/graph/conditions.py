@@ -16,7 +16,7 @@ from engine.database.projections.columns.properties import MAX_EXACT_INTEGER
 from engine.database.projections.graph import cypher
 from engine.database.query.columns.column_filters import MIRRORED_OPERATORS
 from memql import ir
-from memql.catalog.catalog import ADDED_PROPERTIES, KINDS
+from memql.catalog.kinds import ADDED_PROPERTIES, KINDS
 from memql.ir import Expression, Variable
 from memql.syntax import ast
 from memql.types.graph_values import Datum

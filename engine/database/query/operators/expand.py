@@ -29,7 +29,7 @@ from engine.database.query.operators.required_keys import hash_required_keys
 from engine.database.read.draft_view import DraftView
 from engine.model.statement_reads import ANY_NODE, NodeLookup, StepReads, pair_roots
 from memql import ir
-from memql.catalog.catalog import LASTING
+from memql.catalog.kinds import LASTING
 from memql.optimizer.filter_pushdown import cannot_fail
 from memql.planner.operators import Expand, is_reversed
 from memql.syntax.ast import OPPOSITE_DIRECTIONS

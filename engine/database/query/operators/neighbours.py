@@ -18,7 +18,7 @@ from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.query.execution import QueryExecution
 from engine.database.read.read_view import ReadView
 from engine.runtime.refusals import RefusedError
-from memql.catalog.catalog import LASTING
+from memql.catalog.kinds import LASTING
 from memql.errors import over_limit
 
 MAX_PART_STEPS = 65_536

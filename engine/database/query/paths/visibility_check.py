@@ -13,7 +13,7 @@ from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.query.batch import Batch, Relations, list_relations
 from engine.database.query.execution import QueryExecution
 from engine.database.query.operators.expand import roots_of
-from memql.catalog.catalog import LASTING
+from memql.catalog.kinds import LASTING
 from memql.planner.operators import VisibilityCheck
 
 

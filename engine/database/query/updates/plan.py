@@ -19,7 +19,7 @@ from engine.database.query.updates.merge import Bindings
 from engine.database.query.updates.values import ACCESS_HINT
 from engine.model.bulk_rows import NewNode
 from memql.catalog.access_rules import is_team_owner
-from memql.catalog.catalog import ANSWER_KIND, ANSWERED_FROM
+from memql.catalog.kinds import ANSWER_KIND, ANSWERED_FROM
 from memql.compiler import CompiledQuery
 from memql.ir import updates
 from memql.planner import operators, traversal

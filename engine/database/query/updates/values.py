@@ -12,7 +12,8 @@ from engine.model.commands import ORGANIZATION_ID
 from engine.model.permissions import belongs_to_organization, find_default_owner, may_name_owner
 from engine.model.references import DOMAINS
 from memql.catalog.adoption import find_adopted_properties
-from memql.catalog.catalog import COMMON_PROPERTIES, RESERVED, WORK_KINDS, Catalog, Property
+from memql.catalog.catalog import Catalog
+from memql.catalog.kinds import COMMON_PROPERTIES, RESERVED, WORK_KINDS, Property
 from memql.errors import Span
 from memql.functions.function import describe_value
 from memql.ir.updates import NodeTemplate, SetLabels

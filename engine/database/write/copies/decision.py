@@ -32,7 +32,7 @@ from engine.model.home_records import COPIER, CopyRecord
 from engine.model.partitions import Renumbering
 from engine.model.tombstones import WITHHELD_STATE
 from engine.runtime.refusals import RefusedError
-from memql.catalog.catalog import FICTION_STATE, LINKED_STATE
+from memql.catalog.kinds import FICTION_STATE, LINKED_STATE
 from memql.errors import conflict
 
 COPY_OUT_OF_ORDER, COPY_DIFFERS = "COPY_OUT_OF_ORDER", "COPY_DIFFERS"

@@ -19,7 +19,7 @@ from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from engine.text.analyzer import STOP_WORDS, separate_words
 from engine.text.citations import find_citations, remove_unknown_citations
-from memql.catalog.catalog import ANSWER_KIND, ANSWERED_FROM, FEEDBACK, QUERY_PROPERTY
+from memql.catalog.kinds import ANSWER_KIND, ANSWERED_FROM, FEEDBACK, QUERY_PROPERTY
 from memql.errors import conflict, forbidden, invalid, not_found
 from memql.types.values import Value
 

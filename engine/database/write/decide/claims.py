@@ -7,7 +7,7 @@ from engine.model.claims import OBJECT, SUBJECT, is_claim
 from engine.model.commands import CONSOLIDATION_ID, Principal
 from engine.model.events import Event, ItemRecorded, RelationRecorded
 from engine.runtime.refusals import RefusedError
-from memql.catalog.catalog import CLAIM_KIND
+from memql.catalog.kinds import CLAIM_KIND
 from memql.errors import forbidden
 
 _LINK_KINDS = (SUBJECT, OBJECT, "DERIVED_FROM")

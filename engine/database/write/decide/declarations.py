@@ -37,21 +37,18 @@ from engine.model.events import (
 )
 from engine.runtime.refusals import RefusedError
 from engine.text.labels.labels import CONTENT_LABELS, LABELS, PINNABLE_LABELS
-from memql.catalog.catalog import (
+from memql.catalog.catalog import KIND_NAME, PREFIX, PROPERTY_NAME, RELATION_NAME
+from memql.catalog.indexes import IndexDefinition
+from memql.catalog.kinds import (
     ADDED_KINDS,
     ADDED_PROPERTIES,
     ADDED_STATE,
     COMMON_PROPERTIES,
-    KIND_NAME,
-    PREFIX,
-    PROPERTY_NAME,
-    RELATION_NAME,
     RESERVED,
     STATE,
     Kind,
     RelationKind,
 )
-from memql.catalog.indexes import IndexDefinition
 from memql.catalog.predicates import FACT_CATEGORIES, PREDICATES
 from memql.catalog.tenant_settings import MAX_DAYS, MAX_TOOL_CHARACTERS, MAX_UNREAD_TOOLS, TenantSettings
 from memql.errors import conflict, forbidden, invalid, not_found, suggest_name

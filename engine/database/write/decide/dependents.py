@@ -43,7 +43,7 @@ from engine.model.state import ItemState, RelationState
 from engine.model.tracked_items import read_sort
 from engine.runtime.refusals import RefusedError
 from engine.text.corrections import has_phrase, still_says
-from memql.catalog.catalog import PINNED, POSSIBLY_OUTDATED_BY, WORK_KINDS
+from memql.catalog.kinds import PINNED, POSSIBLY_OUTDATED_BY, WORK_KINDS
 from memql.errors import Problem, Reason, Refusal, conflict
 
 SUMMARY_METHOD = "model_summary"

@@ -16,7 +16,7 @@ from engine.model.item_names import normalize_name
 from engine.model.partitions import is_shared
 from engine.model.state import ItemState, RelationState
 from engine.runtime.refusals import RefusedError
-from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
+from memql.catalog.kinds import POSSIBLY_OUTDATED_BY
 from memql.errors import over_limit
 from memql.types.values import FOREVER, instant
 

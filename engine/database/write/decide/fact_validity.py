@@ -22,7 +22,7 @@ from engine.model.instruction_scope import SCOPED_PREDICATES, holds_elsewhere
 from engine.model.item_names import fact_endings, fact_topic, normalize_name
 from engine.model.local_time import known_from
 from engine.model.state import ItemState, RelationState
-from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
+from memql.catalog.kinds import POSSIBLY_OUTDATED_BY
 from memql.catalog.predicates import PARTNER_ROLES
 from memql.types.values import FOREVER, Value, micros
 

@@ -19,7 +19,7 @@ from engine.model.reference_resolution import ReferenceContext
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from memql.catalog.access_rules import is_team_owner
-from memql.catalog.catalog import GRANT_KIND, RESPONSE_KIND, SHAREABLE_KINDS
+from memql.catalog.kinds import GRANT_KIND, RESPONSE_KIND, SHAREABLE_KINDS
 from memql.errors import conflict, forbidden, invalid, not_found, over_limit
 from memql.types.values import FOREVER, Value
 

@@ -46,13 +46,13 @@ from engine.model.references import ItemReference
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from memql.catalog.adoption import find_adopted_properties
-from memql.catalog.catalog import (
+from memql.catalog.catalog import NAME
+from memql.catalog.kinds import (
     ANSWER_KIND,
     CALL_KIND,
     COMMON_PROPERTIES,
     EPISODE_CATEGORIES,
     LESSON_CATEGORY,
-    NAME,
     PINNED,
     RULE_KIND,
     RUN_KIND,

@@ -20,7 +20,7 @@ from engine.model.events import (
 )
 from engine.model.partitions import MisplacedWrite, is_local, is_shared
 from engine.model.state import ItemState
-from memql.catalog.catalog import GRANT_KIND
+from memql.catalog.kinds import GRANT_KIND
 from memql.catalog.partitions import HOME, Partition, PartitionMap, describe_partition
 from memql.catalog.type_constraints import TypeConstraints
 from memql.errors import Problem, Reason, Refusal, invalid

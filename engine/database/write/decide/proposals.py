@@ -48,7 +48,7 @@ from engine.model.state import ItemState
 from engine.model.tracked_items import is_tracked
 from engine.runtime.refusals import RefusedError, unwrap
 from engine.text.analyzer import STOP_WORDS, separate_words
-from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
+from memql.catalog.kinds import POSSIBLY_OUTDATED_BY
 from memql.errors import conflict, invalid, suggest_name
 from memql.types.values import Value, to_json
 

@@ -12,7 +12,7 @@ from engine.embedding.minilm_models import ENGLISH, MULTILINGUAL
 from engine.model.events import ItemRecorded, RelationRecorded, Vector
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
-from memql.catalog.catalog import PINNED
+from memql.catalog.kinds import PINNED
 from memql.errors import conflict, invalid
 from memql.types.values import Value, properties_to_json
 

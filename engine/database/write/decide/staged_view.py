@@ -12,7 +12,7 @@ from engine.model.item_names import NameQuery, item_names, normalize_name
 from engine.model.key_scopes import scoped_key
 from engine.model.record_format import Record
 from engine.model.state import NEVER, ItemState, RelationState, create_item_state
-from memql.catalog.catalog import STREAM_KINDS
+from memql.catalog.kinds import STREAM_KINDS
 
 _UNCOMMITTED = 0
 """Position of versions that a step created or ended: any value except `NEVER`."""

@@ -22,7 +22,7 @@ from engine.model.state import ItemState
 from engine.model.time_zones import TIME_ZONE_KEY, offset_in, read_zone
 from engine.model.tombstones import FICTIONAL_STATE, KEPT_OUT_STATE, digest_stream_key
 from engine.runtime.refusals import RefusedError
-from memql.catalog.catalog import FICTION, FICTION_STATE
+from memql.catalog.kinds import FICTION, FICTION_STATE
 from memql.errors import Problem, Refusal, conflict, invalid, not_found
 from memql.text.cleaning import clean_json, clean_message, clean_text
 from memql.types.values import FOREVER, Value

@@ -14,7 +14,7 @@ from engine.model.commands import Principal
 from engine.model.events import Event, ItemRecorded, RelationRecorded
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
-from memql.catalog.catalog import FINISHED_STATUSES, STATUSES, WORK_KINDS
+from memql.catalog.kinds import FINISHED_STATUSES, STATUSES, WORK_KINDS
 from memql.errors import conflict
 
 _IMPOSSIBLE_CHANGES = frozenset(

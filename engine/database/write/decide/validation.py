@@ -15,7 +15,8 @@ from engine.limits import Limits
 from engine.model.commands import Embedding, Principal, Values
 from engine.model.events import Vector
 from engine.runtime.refusals import RefusedError
-from memql.catalog.catalog import ADDED_PROPERTIES, PAYLOAD_KINDS, PROPERTY_NAME, RESERVED, Catalog, Property
+from memql.catalog.catalog import PROPERTY_NAME, Catalog
+from memql.catalog.kinds import ADDED_PROPERTIES, PAYLOAD_KINDS, RESERVED, Property
 from memql.errors import Problem, Reason, Refusal, forbidden, over_limit, suggest_name
 from memql.types.plain_nodes import ACCESS_PROPERTIES, PLAIN_KIND, rename_hint
 from memql.types.values import (

@@ -17,7 +17,7 @@ from engine.database.write.erasure.stored_items import ACCEPTANCE_COMMAND, STATE
 from engine.model.commands import ReviseItem
 from engine.model.events import ItemRecorded
 from engine.model.state import ItemState
-from memql.catalog.catalog import WORK_KINDS
+from memql.catalog.kinds import WORK_KINDS
 from memql.types.values import Value, iso, micros, parse_instant
 
 

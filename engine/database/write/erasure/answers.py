@@ -11,7 +11,7 @@ from engine.database.write.erasure.plan import ReducedItem
 from engine.database.write.erasure.stored_items import StoredItems
 from engine.model.answer_query import MAX_LINKED_NODES, AnswerQuery, read_answer_query
 from engine.model.state import ItemState, RelationState
-from memql.catalog.catalog import ANSWER_KIND, ANSWERED_FROM
+from memql.catalog.kinds import ANSWER_KIND, ANSWERED_FROM
 from memql.types.comparison import as_text
 from memql.types.values import Value
 

@@ -41,7 +41,7 @@ from engine.model.tombstones import (
     take_fingerprint,
 )
 from engine.runtime.refusals import RefusedError
-from memql.catalog.catalog import FICTION, STREAM_KINDS
+from memql.catalog.kinds import FICTION, STREAM_KINDS
 from memql.errors import Problem, Reason, Refusal, conflict, forbidden
 
 

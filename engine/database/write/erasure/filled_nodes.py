@@ -14,8 +14,8 @@ from engine.model.commands import CONSOLIDATION_ID, EraseItem, Principal
 from engine.model.permissions import find_types, may_delete
 from engine.model.state import NEVER, ItemState
 from engine.model.tombstones import LEFT_STATE
-from memql.catalog.catalog import CLAIM_KIND
 from memql.catalog.extraction_rules import find_audience
+from memql.catalog.kinds import CLAIM_KIND
 from memql.types.comparison import as_text
 from memql.types.values import Value
 

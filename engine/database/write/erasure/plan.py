@@ -8,7 +8,7 @@ from engine.database.projections.columns.version_columns import Numbers
 from engine.model.commands import Principal
 from engine.model.retained_items import RetentionCause
 from engine.model.state import ItemState
-from memql.catalog.catalog import ANSWER_KIND
+from memql.catalog.kinds import ANSWER_KIND
 from memql.types.values import Value
 
 ErasureCause: TypeAlias = Literal["selected", "in_stream", "derived", "unnamed"]

@@ -57,7 +57,7 @@ from engine.model.retained_items import Retention
 from engine.model.state import NEVER, ItemState
 from engine.model.tracked_items import is_tracked
 from engine.text.gazetteer import external_key, is_extracted
-from memql.catalog.catalog import LASTING
+from memql.catalog.kinds import LASTING
 
 
 def plan_erasure(

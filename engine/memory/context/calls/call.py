@@ -17,7 +17,7 @@ from engine.memory.context.tokens import measure_size
 from engine.model.calls import is_call, read_call
 from engine.model.state import ItemState
 from engine.text.english.calls import PREVIEW_ARGUMENTS, PREVIEW_STATES, STATUS_FIELDS
-from memql.catalog.catalog import CALL_KIND
+from memql.catalog.kinds import CALL_KIND
 from memql.text.call_formats import parse_json
 from memql.text.call_outcomes import read_command
 from memql.text.shell_files import is_edit, remove_scripts

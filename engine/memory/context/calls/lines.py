@@ -9,7 +9,7 @@ from engine.memory.context.state_lines import StateLine
 from engine.memory.context.text import join_lines
 from engine.memory.context.tokens import measure_size
 from engine.model.state import ItemState
-from memql.catalog.catalog import CALL_KIND
+from memql.catalog.kinds import CALL_KIND
 from memql.syntax.quoting import quote_string
 from memql.text.excerpts import OMISSION
 from memql.text.shell_files import describe_files

@@ -35,7 +35,7 @@ from engine.model.time_zones import to_zone
 from engine.text.noise_filter import Noise, detect_noise
 from engine.text.speaker_labels import label_speaker
 from engine.text.speakers import is_from_person
-from memql.catalog.catalog import CALL_KIND
+from memql.catalog.kinds import CALL_KIND
 from memql.syntax.quoting import quote_string
 
 _READ_CALLS, _READ_MESSAGES, _FIRST_MESSAGES = 200, 60, 10

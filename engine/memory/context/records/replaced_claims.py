@@ -14,7 +14,7 @@ from engine.database.read.read_view import ReadView
 from engine.memory.llm.claims.values import parse_value
 from engine.model.claims import APPLIED, OBJECT, SUBJECT, Claim, Statement, is_claim, is_member, read_claim
 from engine.model.state import ItemState, RelationState
-from memql.catalog.catalog import CLAIM_KIND
+from memql.catalog.kinds import CLAIM_KIND
 from memql.types.values import Value
 
 _MAX_READ_VERSIONS = 50

@@ -19,7 +19,7 @@ from engine.memory.context.records.replaced_claims import LinkedClaim, Replaceme
 from engine.memory.context.text import CORRECTED, NO_LONGER_TRUE, Note
 from engine.model.claims import Statement, is_member
 from engine.model.state import ItemState, RelationState
-from memql.catalog.catalog import CLAIM_KIND
+from memql.catalog.kinds import CLAIM_KIND
 from memql.catalog.prompt_rules import ModelUse, NodeDisplay, ShownProperty, ShownRelation
 
 

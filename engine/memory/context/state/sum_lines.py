@@ -26,7 +26,7 @@ from engine.text.english.amounts import SPENDING, SUMMING
 from engine.text.labels.labels import Ask
 from engine.text.languages.cues import has_cue
 from engine.text.languages.detection import find_language
-from memql.catalog.catalog import READING_KIND
+from memql.catalog.kinds import READING_KIND
 from memql.syntax.quoting import quote_string
 
 _MAX_OCCASIONS = 3

@@ -11,7 +11,7 @@ from engine.memory.context.state.own_items import OwnItems
 from engine.memory.context.state_lines import StateLine, format_days
 from engine.model.state import ItemState
 from engine.text.time_expressions import DAY
-from memql.catalog.catalog import FINISHED_STATUSES
+from memql.catalog.kinds import FINISHED_STATUSES
 from memql.types.values import EARLIEST, FOREVER, iso, micros
 
 _MAX_QUOTED_CHARACTERS = 160

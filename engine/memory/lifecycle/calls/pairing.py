@@ -11,7 +11,7 @@ from engine.memory.lifecycle.calls.turns import Turn, find_turn_before, is_strea
 from engine.model.calls import is_call, read_call
 from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
-from memql.catalog.catalog import CALL_KIND
+from memql.catalog.kinds import CALL_KIND
 from memql.text.call_formats import ToolCall, ToolResult, is_off_record, parse_json, read_calls, read_results
 
 MAX_ID_CHARACTERS = 200

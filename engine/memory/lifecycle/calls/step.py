@@ -21,7 +21,7 @@ from engine.model.state import ItemState
 from engine.runtime.priorities import current_turn
 from engine.runtime.refusals import RefusedError, describe_for_log
 from engine.runtime.turns import InTurns
-from memql.catalog.catalog import CALL_KIND
+from memql.catalog.kinds import CALL_KIND
 from memql.text.call_outcomes import find_error, is_own_tool, is_read_only
 from memql.text.excerpts import create_excerpt
 from memql.types.values import Value, instant

@@ -10,7 +10,7 @@ from engine.memory.reads.call_questions import find_question
 from engine.model.calls import is_call
 from engine.model.state import ItemState
 from engine.text.speakers import is_from_person, is_kept_out
-from memql.catalog.catalog import CALL_KIND, FICTION
+from memql.catalog.kinds import CALL_KIND, FICTION
 
 _EVENTS_PER_READ = 8
 

@@ -13,7 +13,7 @@ from engine.model.calls import MAX_WRITTEN_NODES, WRITTEN_KEY
 from engine.model.commands import Link
 from engine.model.local_time import known_from
 from engine.model.state import ItemState
-from memql.catalog.catalog import CALL_WROTE
+from memql.catalog.kinds import CALL_WROTE
 from memql.text.call_formats import parse_json
 from memql.types.values import instant
 

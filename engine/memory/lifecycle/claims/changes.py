@@ -12,8 +12,8 @@ from engine.memory.lifecycle.claims.node_relations import Side
 from engine.memory.llm.claims.things import create_name_key
 from engine.memory.reads.stored_claims import StoredClaims
 from engine.model.claims import OBJECT, SUBJECT
-from memql.catalog.catalog import CLAIM_KIND
 from memql.catalog.extraction_rules import find_audience
+from memql.catalog.kinds import CLAIM_KIND
 
 _ROWS_PER_READ = 2_000
 

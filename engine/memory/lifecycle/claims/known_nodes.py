@@ -24,8 +24,8 @@ from engine.model.state import ItemState
 from engine.text.analyzer import STOP_WORDS
 from engine.text.names.places import NamingText
 from engine.text.names.usage import is_frequent
-from memql.catalog.catalog import CLAIM_KIND
 from memql.catalog.extraction_rules import ORGANIZATION, ExtractedType, find_audience
+from memql.catalog.kinds import CLAIM_KIND
 from memql.types.values import Value
 
 _MAX_NODES = 60

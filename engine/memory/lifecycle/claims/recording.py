@@ -16,7 +16,7 @@ from engine.model.commands import MODEL_READING_REASON, REREAD_STATEMENT, AddIte
 from engine.model.documents import is_section
 from engine.model.state import ItemState
 from engine.text.names.identity import create_identity_key
-from memql.catalog.catalog import CLAIM_KIND, CLAIMS_STATE
+from memql.catalog.kinds import CLAIM_KIND, CLAIMS_STATE
 from memql.types.values import Value, instant
 
 CLAIMS_STATEMENT = "recordClaims"

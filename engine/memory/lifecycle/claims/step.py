@@ -35,8 +35,8 @@ from engine.model.documents import is_section
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from engine.text.label_matching import overlaps
-from memql.catalog.catalog import CLAIM_KIND, CLAIMS_STATE
 from memql.catalog.extraction_rules import ExtractedType, find_audience, select_types
+from memql.catalog.kinds import CLAIM_KIND, CLAIMS_STATE
 
 log = structlog.get_logger(__name__)
 

@@ -21,8 +21,8 @@ from engine.model.state import NEVER, ItemState
 from engine.text.annotation import Attribution
 from engine.text.roles import read_role
 from engine.text.speakers import is_from_person
-from memql.catalog.catalog import CLAIM_KIND, CLAIMS_STATE
 from memql.catalog.extraction_rules import ExtractedType, find_audience
+from memql.catalog.kinds import CLAIM_KIND, CLAIMS_STATE
 
 _EARLIER_MESSAGES = 4
 _MAX_PRECEDING_EVENTS = 100

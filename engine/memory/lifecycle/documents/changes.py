@@ -11,7 +11,7 @@ from engine.model.commands import CONSOLIDATION_ID
 from engine.model.document_commands import PutDocument, RemoveDocument
 from engine.model.events import ItemErased, ItemRecorded, ItemRetired, StateFolded
 from engine.model.record_format import Record
-from memql.catalog.catalog import LINKED_STATE
+from memql.catalog.kinds import LINKED_STATE
 
 _DOCUMENT_COMMANDS = (PutDocument.__name__, RemoveDocument.__name__)
 

@@ -33,7 +33,7 @@ from engine.text.gazetteer import ORGANIZATION
 from engine.text.link_index import LinkIndex
 from engine.text.link_targets import Address, Destination, DocumentNames
 from engine.text.links import find_definitions, find_links, move_link, parse_links
-from memql.catalog.catalog import LINKED_STATE, LINKS_TO
+from memql.catalog.kinds import LINKED_STATE, LINKS_TO
 
 _DOCUMENTS_PER_TURN, _SECTIONS_PER_TURN = 32, 256
 

@@ -17,7 +17,7 @@ from engine.text.entity_patterns import EntityMention
 from engine.text.gazetteer import Lexicon, to_entity_ref
 from engine.text.spellings import find_abbreviations
 from engine.text.titles import find_subject
-from memql.catalog.catalog import FICTION
+from memql.catalog.kinds import FICTION
 from memql.text.cleaning import clean_message
 
 _OPENING_SECTIONS = 12

@@ -14,7 +14,7 @@ from engine.memory.reads.overrides import is_untouched
 from engine.model.commands import NO_END, ReviseItem
 from engine.model.documents import is_section
 from engine.model.state import ItemState
-from memql.catalog.catalog import ANSWERED_FROM, CITED_WITH, RETRIEVED_WITH
+from memql.catalog.kinds import ANSWERED_FROM, CITED_WITH, RETRIEVED_WITH
 from memql.types.values import FOREVER, instant
 
 _NAMING_RELATIONS = ("MENTIONS", "ABOUT", "SUBJECT", "OBJECT")

@@ -19,7 +19,7 @@ from engine.model.documents import is_section
 from engine.model.references import DOMAINS
 from engine.runtime.turns import InTurns, finish
 from engine.text.gazetteer import ORGANIZATION
-from memql.catalog.catalog import LINKED_STATE
+from memql.catalog.kinds import LINKED_STATE
 
 _DOCUMENTS_PER_TURN = 16
 

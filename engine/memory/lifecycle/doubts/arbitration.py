@@ -36,7 +36,7 @@ from engine.model.state import NEVER, ItemState, RelationState
 from engine.openai_api.failure import Failure
 from engine.runtime.refusals import RefusedError, unwrap
 from engine.text.event_text import clean_content
-from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
+from memql.catalog.kinds import POSSIBLY_OUTDATED_BY
 from memql.errors import Problem
 
 log = structlog.get_logger(__name__)

@@ -47,7 +47,7 @@ from engine.text.label_matching import overlaps
 from engine.text.labels.labels import TASKS, Act
 from engine.text.passages import Span
 from engine.text.speakers import find_speaker, list_user_names
-from memql.catalog.catalog import MODEL_LABELS, PINNED, POSSIBLY_OUTDATED_BY
+from memql.catalog.kinds import MODEL_LABELS, PINNED, POSSIBLY_OUTDATED_BY
 
 _LOCAL_METHODS = ("rules ", "parser ")
 

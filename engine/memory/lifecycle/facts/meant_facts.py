@@ -12,7 +12,8 @@ from engine.text.gazetteer import ORGANIZATION
 from engine.text.labels.labels import Act
 from engine.text.passages import Span
 from engine.text.speakers import find_speaker, is_from_other, is_from_person
-from memql.catalog.catalog import MODEL_LABELS, Catalog
+from memql.catalog.catalog import Catalog
+from memql.catalog.kinds import MODEL_LABELS
 from memql.types.values import Value
 
 

@@ -50,7 +50,7 @@ from engine.runtime.turns import finish
 from engine.text.event_text import read_content
 from engine.text.gazetteer import ORGANIZATION
 from engine.text.time_expressions import DAY
-from memql.catalog.catalog import FINISHED_STATUSES, READING_KIND, WORK_KINDS
+from memql.catalog.kinds import FINISHED_STATUSES, READING_KIND, WORK_KINDS
 from memql.types.values import micros
 
 _WORD = re.compile(r"\b\w")

@@ -14,7 +14,7 @@ from engine.model.commands import MODEL_READING_REASON, AddItem, Command, Curate
 from engine.model.key_scopes import item_scope
 from engine.model.state import NEVER, ItemState
 from engine.text.event_text import read_content
-from memql.catalog.catalog import MODEL_LABELS, PINNED, READING_KIND
+from memql.catalog.kinds import MODEL_LABELS, PINNED, READING_KIND
 from memql.types.values import instant
 
 READING_STATEMENT = "recordReading"

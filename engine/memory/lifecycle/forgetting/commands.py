@@ -20,7 +20,7 @@ from engine.model.pleas import PLEA_CATEGORY, PLEA_REASON, create_plea_key, read
 from engine.model.state import ItemState
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.corrections import remove_sentences
-from memql.catalog.catalog import CALL_KIND
+from memql.catalog.kinds import CALL_KIND
 
 _MAX_GUESSES = 6
 _PROPOSAL_SHARE = 4

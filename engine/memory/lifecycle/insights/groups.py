@@ -19,7 +19,7 @@ from engine.model.references import DOMAINS, Domain
 from engine.model.state import ItemState
 from engine.text.roles import read_role
 from engine.text.time_expressions import DAY
-from memql.catalog.catalog import WORK_KINDS
+from memql.catalog.kinds import WORK_KINDS
 from memql.text.cleaning import clean_message
 from memql.types.values import FOREVER, micros
 

@@ -31,7 +31,7 @@ from engine.runtime.priorities import Priority
 from engine.runtime.refusals import RefusedError, describe_bug, describe_for_log
 from engine.runtime.worker import Worker
 from engine.text.time_expressions import DAY
-from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
+from memql.catalog.kinds import POSSIBLY_OUTDATED_BY
 
 log = structlog.get_logger(__name__)
 

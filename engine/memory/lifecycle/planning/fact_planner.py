@@ -21,7 +21,7 @@ from engine.text.english import read_words
 from engine.text.fact_extractor import EntityDescription, ExtractedFact
 from engine.text.gazetteer import EntityRef
 from engine.text.speakers import find_speaker, is_unnamed_speaker
-from memql.catalog.catalog import MODEL_LABELS, PINNED
+from memql.catalog.kinds import MODEL_LABELS, PINNED
 from memql.catalog.predicates import OPPOSITES, PREDICATES
 from memql.types.values import Value, instant
 

@@ -11,7 +11,7 @@ from engine.memory.reads.overrides import has_recorded_link
 from engine.model.commands import Relate
 from engine.model.local_time import known_from
 from engine.model.state import ItemState
-from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
+from memql.catalog.kinds import POSSIBLY_OUTDATED_BY
 from memql.types.values import instant
 
 

@@ -24,7 +24,7 @@ from engine.text.annotated_text import AnnotatedText
 from engine.text.commitments import find_commitments
 from engine.text.event_text import clean_content
 from engine.text.time_expressions import to_datetime
-from memql.catalog.catalog import FINISHED_STATUSES, WORK_KINDS
+from memql.catalog.kinds import FINISHED_STATUSES, WORK_KINDS
 from memql.types.values import iso, micros
 
 _MAX_CANDIDATES, _MAX_TITLE_CHARACTERS = 1_000, 200

@@ -19,7 +19,7 @@ from engine.database.read.read_view import ReadView
 from engine.model.answer_query import read_answer_query
 from engine.model.commands import FoldState, Principal, RecordUse, Relate, ReviseRelation, StateInput
 from engine.model.state import ItemState
-from memql.catalog.catalog import ANSWER_KIND, CITED_WITH, RETRIEVED_WITH
+from memql.catalog.kinds import ANSWER_KIND, CITED_WITH, RETRIEVED_WITH
 
 _MAX_PAIRED_ITEMS = 8
 """An answer that cites more is a list, which says little about any two of its items."""

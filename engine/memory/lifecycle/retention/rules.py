@@ -10,7 +10,7 @@ from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.retention.templates import CAN_AGE
 from engine.model.commands import RETENTION_ID, Principal
 from engine.model.state import ItemState
-from memql.catalog.catalog import RULE_KIND
+from memql.catalog.kinds import RULE_KIND
 from memql.catalog.tenant_settings import TenantSettings
 from memql.types.values import iso
 

@@ -19,7 +19,7 @@ from engine.model.commands import AddItem, Curate, EraseItem, Principal, RetireI
 from engine.model.events import Event, ItemRecorded, ItemRetired
 from engine.model.partitions import MisplacedWrite
 from engine.runtime.refusals import RefusedError, unwrap
-from memql.catalog.catalog import RULE_KIND
+from memql.catalog.kinds import RULE_KIND
 from memql.errors import Reason, Refusal
 
 REQUEST_SECONDS = 5.0

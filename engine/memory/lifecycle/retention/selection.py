@@ -31,7 +31,7 @@ from engine.model.commands import RETENTION_ID
 from engine.model.events import ItemRetired
 from engine.runtime.refusals import RefusedError, unwrap
 from engine.text.time_expressions import DAY
-from memql.catalog.catalog import ANSWER_KIND
+from memql.catalog.kinds import ANSWER_KIND
 from memql.compiler import CompiledQuery
 from memql.errors import Reason, Refusal
 from memql.ir import Variable

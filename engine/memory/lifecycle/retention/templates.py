@@ -9,7 +9,7 @@ from engine.model.commands import CONSOLIDATION_ID
 from engine.model.documents import DOCUMENT_ROLE
 from engine.model.tracked_items import METHOD
 from engine.runtime.refusals import RefusedError
-from memql.catalog.catalog import ANSWER_KIND, CALL_KIND
+from memql.catalog.kinds import ANSWER_KIND, CALL_KIND
 from memql.catalog.tenant_settings import MAX_DAYS
 from memql.errors import invalid, suggest_name
 

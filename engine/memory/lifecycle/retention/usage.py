@@ -27,7 +27,7 @@ from engine.model.record_format import Record
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError, unwrap
 from engine.runtime.worker import Worker
-from memql.catalog.catalog import ANSWER_KIND
+from memql.catalog.kinds import ANSWER_KIND
 
 log = structlog.get_logger(__name__)
 

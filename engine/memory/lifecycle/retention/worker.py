@@ -16,7 +16,7 @@ from engine.model.events import ItemRecorded, TenantConfigured
 from engine.model.record_format import Record
 from engine.runtime.refusals import RefusedError, describe_for_log
 from engine.runtime.worker import Worker
-from memql.catalog.catalog import RULE_KIND
+from memql.catalog.kinds import RULE_KIND
 
 log = structlog.get_logger(__name__)
 

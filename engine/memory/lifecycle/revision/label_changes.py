@@ -25,7 +25,7 @@ from engine.model.record_format import Record
 from engine.model.references import DOMAINS
 from engine.runtime.turns import InTurns
 from engine.text.gazetteer import ORGANIZATION
-from memql.catalog.catalog import FICTION_STATE
+from memql.catalog.kinds import FICTION_STATE
 
 _POSITION_STATE = "revised_position"
 _EVENTS_PER_TURN = 32

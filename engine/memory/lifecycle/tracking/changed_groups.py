@@ -14,7 +14,7 @@ from engine.model.events import ItemErased, ItemRecorded, ItemRetired
 from engine.model.record_format import Record
 from engine.model.references import DOMAINS, Domain
 from engine.text.gazetteer import ORGANIZATION
-from memql.catalog.catalog import READING_KIND
+from memql.catalog.kinds import READING_KIND
 from memql.types.plain_nodes import PLAIN_KIND
 
 _ITEM_CHANGES = (ItemRecorded, ItemRetired, ItemErased)

@@ -25,7 +25,7 @@ from engine.text.annotation import LIKELY, Annotation, SentenceAnnotation
 from engine.text.annotation.spans import CHORES, FIGURES
 from engine.text.labels.labels import Act
 from engine.text.speakers import is_from_person
-from memql.catalog.catalog import FINISHED_STATUSES, POSSIBLY_OUTDATED_BY
+from memql.catalog.kinds import FINISHED_STATUSES, POSSIBLY_OUTDATED_BY
 
 
 @dataclass(frozen=True, slots=True)

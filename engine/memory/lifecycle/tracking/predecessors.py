@@ -24,7 +24,7 @@ from engine.model.state import ItemState
 from engine.model.tracked_items import read_sort
 from engine.text.corrections import differ_by_typos, join_words
 from engine.text.speakers import is_from_person
-from memql.catalog.catalog import FINISHED_STATUSES
+from memql.catalog.kinds import FINISHED_STATUSES
 from memql.types.values import Value
 
 

@@ -19,7 +19,7 @@ from engine.model.commands import StateInput
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState
 from engine.model.tracked_items import TRACKED_KINDS, is_tracked, read_sort
-from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
+from memql.catalog.kinds import POSSIBLY_OUTDATED_BY
 from memql.types.values import FOREVER
 
 POSITION_STATE = "tracked_position"

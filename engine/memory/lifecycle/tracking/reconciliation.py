@@ -38,7 +38,7 @@ from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
 from engine.model.tracked_items import METHOD
 from engine.text.corrections import has_similar_phrase
-from memql.catalog.catalog import FINISHED_STATUSES, POSSIBLY_OUTDATED_BY
+from memql.catalog.kinds import FINISHED_STATUSES, POSSIBLY_OUTDATED_BY
 from memql.types.values import FOREVER, instant
 
 STATEMENT = "updateTrackedItems"

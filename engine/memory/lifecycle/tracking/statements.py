@@ -27,7 +27,7 @@ from engine.text.annotation import read_annotation
 from engine.text.labels.classifier import Vector
 from engine.text.labels.labels import MIN_PROBABILITY, Act
 from engine.text.speakers import is_from_other
-from memql.catalog.catalog import PINNED
+from memql.catalog.kinds import PINNED
 from memql.types.values import FOREVER, Value
 
 _REPETITION_REACH = 2_000

@@ -11,7 +11,7 @@ from engine.memory.context.model_notes import belongs_to, may_have_readings
 from engine.memory.tracking.readings import Reading
 from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
-from memql.catalog.catalog import READING_KIND
+from memql.catalog.kinds import READING_KIND
 
 _NO_READING = Reading()
 

@@ -15,7 +15,7 @@ from engine.memory.reads.overrides import find_overrides
 from engine.memory.tracking.tasks.tracker import Ending, track_tasks
 from engine.memory.tracking.turns import Source
 from engine.model.state import ItemState
-from memql.catalog.catalog import FINISHED_STATUSES
+from memql.catalog.kinds import FINISHED_STATUSES
 from memql.types.values import Value, instant
 
 _SERIES_PROPERTIES = frozenset(("title", "description", "priority", "assignee", "tags", "category", "is_reminder"))

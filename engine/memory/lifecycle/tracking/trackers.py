@@ -22,7 +22,7 @@ from engine.memory.tracking.turns import PhraseModel, Source, Turn
 from engine.model.commands import Command
 from engine.model.state import ItemState
 from engine.model.tracked_items import Sort
-from memql.catalog.catalog import FINISHED_STATUSES
+from memql.catalog.kinds import FINISHED_STATUSES
 
 _MAX_UNFINISHED = 100
 """The newest unfinished tasks, and goals, that a message can finish."""

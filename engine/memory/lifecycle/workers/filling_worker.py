@@ -27,7 +27,7 @@ from engine.model.events import (
 from engine.model.record_format import Record
 from engine.runtime.priorities import Priority
 from engine.runtime.worker import RetryingWorker, WorkerPhase, WorkerStatus
-from memql.catalog.catalog import CLAIM_KIND, FILLED_STATE
+from memql.catalog.kinds import CLAIM_KIND, FILLED_STATE
 
 _CHANGES_PER_TURN = 256
 _MAX_UNRECORDED_CHANGES = 256

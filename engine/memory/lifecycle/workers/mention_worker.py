@@ -28,7 +28,7 @@ from engine.model.record_format import Record
 from engine.runtime.priorities import Priority
 from engine.runtime.refusals import RefusedError
 from engine.runtime.worker import RetryingWorker, WorkerPhase, WorkerStatus
-from memql.catalog.catalog import MENTION_STATE
+from memql.catalog.kinds import MENTION_STATE
 from memql.catalog.type_constraints import NameProperty
 from memql.errors import Refusal
 

@@ -20,7 +20,7 @@ from engine.model.record_format import Record
 from engine.runtime.refusals import unwrap
 from engine.runtime.worker import RetryingWorker, WorkerPhase, WorkerStatus
 from engine.text.annotation import ANNOTATION_PROPERTY, Reader
-from memql.catalog.catalog import RUN_KIND
+from memql.catalog.kinds import RUN_KIND
 
 _EVENTS_PER_TURN = 64
 _REST = 1.0

@@ -36,7 +36,7 @@ from engine.text.annotation import read_annotation
 from engine.text.model_inputs import find_embedded_sentences
 from engine.text.outline import is_outlined
 from engine.text.speakers import is_from_person
-from memql.catalog.catalog import CALL_KIND, RUN_KIND
+from memql.catalog.kinds import CALL_KIND, RUN_KIND
 from memql.errors import Refusal
 from memql.types.plain_nodes import PLAIN_KIND
 

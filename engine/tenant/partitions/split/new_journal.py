@@ -20,7 +20,7 @@ from engine.model.pleas import OFF_RECORD_STATE
 from engine.model.record_format import GENESIS, Record, encode_record
 from engine.runtime.clock import Clock
 from engine.runtime.durable_files import create_directory
-from memql.catalog.catalog import FILLED_STATE, LINKED_STATE, MENTION_STATE
+from memql.catalog.kinds import FILLED_STATE, LINKED_STATE, MENTION_STATE
 
 _DENSE_STATE = frozenset(
     {"consolidated", "facts_read", "unread_after", "unread_through", "reread_through", "community", OFF_RECORD_STATE}

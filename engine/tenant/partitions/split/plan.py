@@ -19,7 +19,7 @@ from engine.tenant.partitions.split.places import (
     walk_items,
     walk_relations,
 )
-from memql.catalog.catalog import ANSWERED_FROM, GRANT_KIND
+from memql.catalog.kinds import ANSWERED_FROM, GRANT_KIND
 from memql.catalog.partitions import PartitionMap
 
 MAX_EXAMPLES = 3

@@ -10,7 +10,7 @@ from engine.memory.context.calls.call import list_own_calls
 from engine.memory.context.calls.identifiers import find_identifiers
 from engine.memory.context.calls.search import find_named_calls
 from engine.model.reference_resolution import ReferenceContext
-from memql.catalog.catalog import CALL_KIND
+from memql.catalog.kinds import CALL_KIND
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.connections.where import apply_filter
 from server.graphql.queries.search.inputs import DEFAULT_KINDS, SearchInput

@@ -18,7 +18,7 @@ from engine.memory.context.documents.insights import select_document_insights
 from engine.memory.context.documents.search import SectionSearch, search_sections, split_sections
 from engine.memory.context.documents.turns import Turns, embed_turns, read_turns
 from engine.model.reference_resolution import ReferenceContext
-from memql.catalog.catalog import CALL_KIND
+from memql.catalog.kinds import CALL_KIND
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.queries.search.calls import find_call_scope, remove_calls
 from server.graphql.queries.search.hits import prepare_search, read_signals

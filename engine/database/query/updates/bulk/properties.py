@@ -13,7 +13,7 @@ from engine.database.write.decide.validation import Validator
 from engine.model.bulk_rows import NewNode, NewRow
 from engine.model.write_budget import WriteBudget
 from memql import ir
-from memql.catalog.catalog import COMMON_PROPERTIES
+from memql.catalog.kinds import COMMON_PROPERTIES
 from memql.types.graph_values import Datum
 from memql.types.values import ValueMismatch, are_valid_scalars, convert_value
 
