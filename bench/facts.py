@@ -26,7 +26,8 @@ from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import EventInput, Principal, RecordEvents
+from engine.model.commands import EventInput, RecordEvents
+from engine.model.principal import Principal
 from engine.runtime.clock import SystemClock
 from engine.runtime.refusals import unwrap
 from engine.tenant.tenant import Tenant

@@ -28,8 +28,9 @@ from engine.database.read.read_view import ReadView
 from engine.database.search.query_vectors import GivenVector
 from engine.database.search.search import SearchSession, question_signals
 from engine.limits import Limits
-from engine.model.commands import Command, Embedding, Link, Principal, Remember
+from engine.model.commands import Command, Embedding, Link, Remember
 from engine.model.events import ItemRecorded, RelationRecorded, Vector
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt, Record, StoredRecord, encode_record
 from engine.runtime.clock import ULID_ENTROPY_BYTES, generate_id
 from engine.tenant.tenant import Tenant

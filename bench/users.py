@@ -24,7 +24,8 @@ from engine.database.read.read_view import ReadView
 from engine.database.search.search import SearchSession, question_signals
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import EraseItem, EventInput, Principal, RecordEvents
+from engine.model.commands import EraseItem, EventInput, RecordEvents
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal

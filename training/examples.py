@@ -25,7 +25,7 @@ from engine.memory.context.history import Histories
 from engine.memory.context.later_statements import Comparison
 from engine.memory.context.messages import Sentence
 from engine.memory.context.request import Request
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from engine.runtime.clock import SystemClock
 from engine.runtime.refusals import unwrap
 from engine.tenant.registry import TenantRegistry

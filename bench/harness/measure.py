@@ -21,7 +21,7 @@ import numpy as np
 
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 

@@ -12,7 +12,8 @@ from engine.database.read.read_options import ReadOptions
 from engine.embedding.contract import Embedder
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import Embedding, EraseItem, EventInput, Link, Principal, RecordEvents, Remember
+from engine.model.commands import Embedding, EraseItem, EventInput, Link, RecordEvents, Remember
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.runtime.refusals import unwrap
 from engine.tenant.tenant import Tenant

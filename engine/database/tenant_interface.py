@@ -21,7 +21,8 @@ from engine.database.write.decide.decision import Decision
 from engine.database.write.erasure.plan import ErasurePlan
 from engine.embedding.contract import Embedder
 from engine.limits import Limits
-from engine.model.commands import Command, EraseItem, Principal
+from engine.model.commands import Command, EraseItem
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt, Record
 from engine.model.state import ItemState
 from engine.model.write_budget import WriteBudget

@@ -8,8 +8,9 @@ from typing import Annotated, Any, Self
 from pydantic import GetPydanticSchema, SkipValidation
 from pydantic_core.core_schema import is_instance_schema
 
-from engine.model.commands import Command, Principal, Undo
+from engine.model.commands import Command, Undo
 from engine.model.events import RecordUndone, VectorRecorded
+from engine.model.principal import Principal
 from engine.model.record_format import Record, RecordDamage, StoredRecord, decode_record
 
 COPIER = Principal("memql:partitions", admin=True, is_end_user=True)

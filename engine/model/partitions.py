@@ -3,7 +3,6 @@
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 
-from engine.model.commands import CONSOLIDATION_ID
 from engine.model.events import (
     DependentsFollowed,
     Event,
@@ -18,6 +17,7 @@ from engine.model.events import (
     VectorRecorded,
     VersionsErased,
 )
+from engine.model.principal import CONSOLIDATION_ID
 from engine.model.state import ItemState
 from memql.catalog.access_rules import is_team_owner
 from memql.catalog.kinds import RULE_KIND, RUN_KIND

@@ -2,7 +2,7 @@
 
 from collections.abc import Collection, Iterable
 
-from engine.model.commands import ORGANIZATION_ID, Principal, is_principal_name
+from engine.model.principal import ORGANIZATION_ID, Principal, is_principal_name
 from engine.model.state import ItemState
 from memql.catalog.access_rules import (
     NO_RULE,

@@ -9,9 +9,9 @@
 from collections.abc import Sequence
 from typing import NamedTuple, Protocol
 
-from engine.model.commands import Principal
 from engine.model.item_names import NameQuery, normalize_name
 from engine.model.key_scopes import holder_rank, scoped_key
+from engine.model.principal import Principal
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError

@@ -8,9 +8,10 @@ from engine.database.write.decide.validation import Validator
 from engine.database.write.prepared_decision import PreparedDecision
 from engine.embedding.contract import Embedder
 from engine.embedding.passage_embedding import embed_sections
-from engine.model.commands import CommandRequest, Principal
+from engine.model.commands import CommandRequest
 from engine.model.document_commands import PutDocument
 from engine.model.events import ItemRecorded
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.model.write_budget import WriteBudget
 from engine.runtime.priorities import Priority, Turn

@@ -25,7 +25,8 @@ from engine.memory.lifecycle.backlog import AwaitedEvents
 from engine.memory.lifecycle.workers.filling_worker import FillingWorker
 from engine.memory.lifecycle.workers.mention_worker import MentionWorker
 from engine.memory.lifecycle.workers.worker import ConsolidationWorker, needs_consolidation
-from engine.model.commands import CONSOLIDATION_ID, Principal, RecordEvents
+from engine.model.commands import RecordEvents
+from engine.model.principal import CONSOLIDATION_ID, Principal
 from engine.model.record_format import Record
 from engine.runtime.cancellation import current_cancellation
 from engine.runtime.clock import Clock

@@ -15,19 +15,17 @@ from engine.memory.forgetting.item_sentences import ItemSentences
 from engine.memory.withholding.prompt_view import find_withheld_echoes
 from engine.model.command_parsing import parse_command
 from engine.model.commands import (
-    CONSOLIDATION_ID,
-    RETENTION_ID,
     AcceptProposal,
     Command,
     CommandRequest,
     Curate,
     EraseItem,
-    Principal,
     RememberFact,
     RetireItem,
     SentenceRemoval,
 )
 from engine.model.key_scopes import item_scope
+from engine.model.principal import CONSOLIDATION_ID, RETENTION_ID, Principal
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from engine.text.corrections import remove_sentences

@@ -11,7 +11,7 @@ from engine.database.backup.tenant_restore import RestoredJournal, RestoreSource
 from engine.database.journal.recovery import JournalDamage, ProgressCallback
 from engine.database.read.read_view import ReadView
 from engine.environment import Environment
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from engine.runtime.refusals import RefusedError, unwrap
 from engine.runtime.worker import WorkerPhase
 from engine.tenant.partitions.restore import list_draft, restore_tenant

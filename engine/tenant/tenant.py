@@ -63,8 +63,9 @@ from engine.memory.lifecycle.workers.lifecycle_workers import LifecycleWorkers
 from engine.memory.reads.model_view import withhold_hidden, withhold_other_authors
 from engine.memory.withholding.prompt_view import withhold_labels
 from engine.model.catalog_commands import ChangeTeam
-from engine.model.commands import Command, CommandRequest, EraseItem, Principal
+from engine.model.commands import Command, CommandRequest, EraseItem
 from engine.model.home_records import COPIER, CopyRecord
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt, Record, decode_record
 from engine.model.state import ItemState, RelationState
 from engine.model.write_budget import WriteBudget

@@ -11,7 +11,7 @@ from typing import Any, TypeVar
 
 import orjson
 
-from engine.model.commands import is_principal_name
+from engine.model.principal import is_principal_name
 from engine.runtime.clock import Clock
 from memql.errors import Problem, Reason, Refusal, conflict, invalid
 from server.auth.credential_database import CredentialDatabase

@@ -6,7 +6,7 @@ from dataclasses import replace
 from pydantic_core import PydanticCustomError
 from starlette.datastructures import Headers
 
-from engine.model.commands import MAX_NAME_CHARACTERS, Principal, is_principal_name
+from engine.model.principal import MAX_NAME_CHARACTERS, Principal, is_principal_name
 from memql.errors import Refusal, forbidden
 from server.auth.api_keys import KeyStore
 from server.auth.identity import LOCAL, ROLES, Identity, PrincipalKind, Role, Scope

@@ -11,7 +11,7 @@ from typing import TypeAlias
 
 from starlette.requests import HTTPConnection
 
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from memql.errors import Problem, Reason, Refusal, forbidden
 
 

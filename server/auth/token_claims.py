@@ -13,7 +13,7 @@ from typing import Any
 import structlog
 from cachetools import FIFOCache
 
-from engine.model.commands import is_principal_name
+from engine.model.principal import is_principal_name
 from engine.tenant.tenant_source import check_tenant_name
 from memql.catalog.access_rules import MAX_TEAM_CHARACTERS, is_team_name
 from memql.errors import Problem, suggest_name

@@ -20,8 +20,9 @@ from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.backlog import AwaitedEvents
 from engine.memory.reads.model_view import withhold_other_authors
 from engine.memory.withholding.prompt_view import withhold_labels
-from engine.model.commands import Command, EraseItem, Principal, RecordEvents
+from engine.model.commands import Command, EraseItem, RecordEvents
 from engine.model.partitions import MisplacedWrite
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
 from engine.model.write_budget import WriteBudget

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Self
 
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from engine.tenant.partitions.journals import name_journal
 from memql.catalog.partitions import HOME, Partition, PartitionMap
 from memql.errors import Refusal, invalid

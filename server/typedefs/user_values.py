@@ -14,7 +14,7 @@ from engine.database.journal.provenance import read_creations
 from engine.database.query.item_queries.typed_nodes import TypedNodes
 from engine.database.query.lazy_values import LazyGraph
 from engine.database.read.read_view import ReadView
-from engine.model.commands import CONSOLIDATION_ID, INTERNAL_PREFIX
+from engine.model.principal import CONSOLIDATION_ID, INTERNAL_PREFIX
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState
 from engine.runtime.cancellation import current_cancellation

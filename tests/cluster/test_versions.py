@@ -8,7 +8,8 @@ import pytest
 
 from engine.database.backup.storage import DirectoryStorage
 from engine.model.catalog_commands import ConfigureTenant
-from engine.model.commands import Principal, Remember
+from engine.model.commands import Remember
+from engine.model.principal import Principal
 from engine.model.record_format import RECORD_VERSION
 from engine.runtime.clock import SystemClock
 from engine.runtime.refusals import RefusedError

@@ -14,7 +14,8 @@ from engine.database.projections.columns.version_columns import Columns
 from engine.database.write.committer import Committer
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import Command, CommandRequest, Principal
+from engine.model.commands import Command, CommandRequest
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.runtime.clock import Clock
 from memql.errors import Refusal

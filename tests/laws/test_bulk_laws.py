@@ -19,7 +19,8 @@ from engine.database.query.updates import plan
 from engine.database.query.updates.bulk import statement as bulk_statement
 from engine.database.read.read_options import ReadOptions
 from engine.model.catalog_commands import DeclareTypes
-from engine.model.commands import CreateGrant, EraseItem, Principal, Remember, Undo
+from engine.model.commands import CreateGrant, EraseItem, Remember, Undo
+from engine.model.principal import Principal
 from engine.runtime.refusals import unwrap
 from memql.errors import Refusal
 from server.typedefs.parser import parse_typedefs

@@ -19,7 +19,8 @@ from engine.database.projections.columns.array_file import map_arrays
 from engine.database.projections.columns.checkpoint import FILE_NAME
 from engine.database.projections.columns.end_index import EndIndex
 from engine.database.read.read_options import ReadOptions
-from engine.model.commands import EraseItem, Principal, Remember
+from engine.model.commands import EraseItem, Remember
+from engine.model.principal import Principal
 from engine.runtime.clock import SystemClock
 from tests.harness.repository import ROOT
 from tests.harness.waiting import MAX_SECONDS, wait_until

@@ -14,7 +14,7 @@ from typing import Any
 
 import pytest
 
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from memql.types.values import iso
 from tests.harness.clients.answers import rows
 from tests.harness.clients.field_queries import HISTORY_NAMES, QUERIES, REQUEST_LIMITS, WITH_GRAPH_STORE, shared_schema

@@ -20,7 +20,6 @@ from engine.model.commands import (
     AddTask,
     Command,
     EraseItem,
-    Principal,
     Relate,
     Remember,
     RetireItem,
@@ -28,6 +27,7 @@ from engine.model.commands import (
     ReviseItem,
     ReviseRelation,
 )
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant

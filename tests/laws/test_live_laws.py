@@ -24,7 +24,8 @@ from engine.database.query.parameters import bind_parameters
 from engine.database.query.queries import QueryResult, compile_cached, execute, run
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
-from engine.model.commands import Command, FoldState, Principal, StateInput
+from engine.model.commands import Command, FoldState, StateInput
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt, Record, decode_record
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal

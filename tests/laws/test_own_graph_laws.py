@@ -10,7 +10,7 @@ from engine.database.projections.columns import adjacency, statistics, typed_lis
 from engine.database.query import execution, plan_runner
 from engine.database.query.operators import aggregation, expand, groups, neighbours
 from engine.database.read.read_options import ReadOptions
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from engine.runtime.refusals import unwrap
 from memql.optimizer import count_pushdown
 from memql.optimizer.rules import OPTIMIZER_RULES

@@ -16,7 +16,8 @@ from engine.database.query.queries import QueryResult, execute
 from engine.database.read.read_view import ReadView
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import Principal, Relate, Remember
+from engine.model.commands import Relate, Remember
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant

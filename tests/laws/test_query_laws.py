@@ -18,7 +18,7 @@ from engine.database.query.operators import scan
 from engine.database.query.queries import run
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from engine.model.state import ItemState, RelationState
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal

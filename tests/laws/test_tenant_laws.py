@@ -19,7 +19,8 @@ from engine.database.projections.vectors.projection import VectorIndex
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.workers.vector_worker import VectorWorker
-from engine.model.commands import Embedding, EraseItem, NameEntity, Principal, Remember
+from engine.model.commands import Embedding, EraseItem, NameEntity, Remember
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt, Record, decode_record
 from engine.tenant.tenant import Tenant
 from memql.catalog.kinds import LASTING

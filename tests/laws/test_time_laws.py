@@ -23,7 +23,7 @@ from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState, RelationState
 from engine.runtime.clock import SystemClock

@@ -7,7 +7,8 @@ from hypothesis import example, given
 
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
-from engine.model.commands import Principal, Undo
+from engine.model.commands import Undo
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal

@@ -11,7 +11,8 @@ import pytest
 import memql
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import EraseItem, Principal
+from engine.model.commands import EraseItem
+from engine.model.principal import Principal
 from engine.runtime.clock import SystemClock
 from engine.tenant.registry import TenantRegistry
 from tests.harness.files import find_in_files

@@ -20,7 +20,7 @@ from engine.database.projections.columns.column_file import ColumnFiles
 from engine.database.projections.columns.version_columns import Columns
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from engine.model.record_format import GENESIS
 from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant

@@ -26,7 +26,7 @@ from starlette.routing import Route
 
 from engine.embedding.contract import Embedder
 from engine.environment import Environment
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from engine.runtime.clock import Clock, SystemClock
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant_source import LocalTenants

@@ -9,7 +9,8 @@ import pytest
 import memql
 from engine.memory.lifecycle.insights.groups import GroupKey, find_outdated_groups
 from engine.memory.lifecycle.insights.updater import InsightUpdater
-from engine.model.commands import Link, Principal, Remember
+from engine.model.commands import Link, Remember
+from engine.model.principal import Principal
 from engine.text.parsing.extractor import ParserFactExtractor
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.parser_model import load_parser, needs_parser

@@ -5,7 +5,7 @@ import pytest
 from engine.database.search.passages import NO_PASSAGE_QUERY
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.records.node_lines import NodeWriter
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 
 ANN = Principal("ann", is_end_user=True)
 TYPES = """

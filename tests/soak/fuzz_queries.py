@@ -26,7 +26,7 @@ import orjson
 from engine.database.query.queries import QueryRequest, QueryResult, json_rows, open_result
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from engine.runtime.clock import SystemClock
 from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant import Tenant

@@ -40,7 +40,6 @@ from engine.model.commands import (
     Link,
     MeetEntity,
     NameEntity,
-    Principal,
     RecordEvents,
     Relate,
     Remember,
@@ -50,6 +49,7 @@ from engine.model.commands import (
     StateInput,
     SupersedeItem,
 )
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt, Record, decode_record
 from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant

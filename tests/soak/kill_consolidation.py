@@ -31,7 +31,8 @@ from engine.embedding.contract import Embedder
 from engine.embedding.minilm import MiniLM, check_files
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import Command, Principal
+from engine.model.commands import Command
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState, RelationState
 from engine.model.tracked_items import TRACKED_KINDS, is_tracked

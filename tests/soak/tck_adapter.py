@@ -20,7 +20,8 @@ from engine.database.query.queries import QueryResult, run
 from engine.database.query.result import PathState
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import AddItem, Principal, Relate
+from engine.model.commands import AddItem, Relate
+from engine.model.principal import Principal
 from engine.model.state import ItemState, RelationState
 from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant

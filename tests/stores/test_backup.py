@@ -18,18 +18,8 @@ from engine.database.query.queries import QueryResult, run
 from engine.database.read.read_options import ReadOptions
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import (
-    CONSOLIDATION_ID,
-    AddTask,
-    EraseItem,
-    EventInput,
-    Link,
-    NameEntity,
-    Principal,
-    RecordEvents,
-    Remember,
-    ReviseItem,
-)
+from engine.model.commands import AddTask, EraseItem, EventInput, Link, NameEntity, RecordEvents, Remember, ReviseItem
+from engine.model.principal import CONSOLIDATION_ID, Principal
 from engine.model.record_format import Receipt
 from engine.runtime.clock import SystemClock
 from engine.runtime.refusals import RefusedError

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from engine.database.query.queries import QueryResult, run
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from memql.catalog.statistics import UNKNOWN, Statistics
 from memql.compiler import compile_query
 from memql.errors import Refusal, render_problem

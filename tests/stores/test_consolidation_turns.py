@@ -8,7 +8,8 @@ from structlog.testing import capture_logs
 from engine.database.projections.vectors.projection import VectorIndex
 from engine.database.projections.worker import ProjectionWorker
 from engine.memory.lifecycle.backlog import AwaitedEvents
-from engine.model.commands import EraseItem, Principal
+from engine.model.commands import EraseItem
+from engine.model.principal import Principal
 from engine.runtime.priorities import Priority
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.waiting import MAX_SECONDS, wait_until

@@ -9,8 +9,9 @@ from engine.database.read.read_options import ReadOptions
 from engine.memory.lifecycle import deferred_sections
 from engine.memory.lifecycle.documents import section_vectors
 from engine.memory.lifecycle.insights import groups
-from engine.model.commands import EraseItem, Principal
+from engine.model.commands import EraseItem
 from engine.model.document_commands import PutDocument, SectionInput
+from engine.model.principal import Principal
 from engine.runtime.refusals import unwrap
 from engine.tenant.document_writer import write_documents
 from tests.harness.files import find_in_files

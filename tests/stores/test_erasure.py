@@ -19,7 +19,6 @@ from engine.database.write.erasure.plan import ErasurePlan
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import (
-    CONSOLIDATION_ID,
     AcceptProposal,
     Command,
     DeriveInsight,
@@ -27,13 +26,13 @@ from engine.model.commands import (
     EventInput,
     Link,
     NameEntity,
-    Principal,
     Propose,
     RecordEvents,
     Remember,
     ReviseItem,
     SupersedeItem,
 )
+from engine.model.principal import CONSOLIDATION_ID, Principal
 from engine.model.record_format import Receipt
 from engine.model.references import Domain, ItemReference
 from engine.runtime.clock import SystemClock

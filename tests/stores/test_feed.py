@@ -12,8 +12,9 @@ from hypothesis import strategies as st
 from engine.database.read.read_options import ReadOptions
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import EraseItem, Principal, Remember
+from engine.model.commands import EraseItem, Remember
 from engine.model.events import ItemRecorded
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt, Record
 from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant

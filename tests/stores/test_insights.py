@@ -15,16 +15,8 @@ from engine.memory.lifecycle.insights.reconciliation import InsightChange, Recon
 from engine.memory.lifecycle.insights.updater import InsightUpdater
 from engine.memory.lifecycle.insights.worker import InsightWorker
 from engine.model.catalog_commands import DeclarePredicate
-from engine.model.commands import (
-    EraseItem,
-    EventInput,
-    NameEntity,
-    Principal,
-    RecordEvents,
-    RememberFact,
-    RetireItem,
-    ReviseItem,
-)
+from engine.model.commands import EraseItem, EventInput, NameEntity, RecordEvents, RememberFact, RetireItem, ReviseItem
+from engine.model.principal import Principal
 from engine.model.state import ItemState
 from engine.runtime.refusals import unwrap
 from tests.harness.waiting import wait_until

@@ -22,7 +22,6 @@ from engine.model.commands import (
     FoldState,
     NameEntity,
     OpenStream,
-    Principal,
     RecordEvents,
     Relate,
     Remember,
@@ -31,6 +30,7 @@ from engine.model.commands import (
     SetGoal,
     StateInput,
 )
+from engine.model.principal import Principal
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from memql.errors import Reason, Refusal

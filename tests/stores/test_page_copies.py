@@ -7,7 +7,8 @@ import pytest
 
 from engine.database.projections.analysis_file import AnalysisKind
 from engine.limits import Limits
-from engine.model.commands import AddItem, Curate, EraseItem, Principal
+from engine.model.commands import AddItem, Curate, EraseItem
+from engine.model.principal import Principal
 from engine.runtime.refusals import unwrap
 from tests.harness.ledger import Ledger, SteppingClock
 from tests.harness.waiting import wait_until

@@ -31,7 +31,6 @@ from engine.model.commands import (
     NewEntity,
     NewItem,
     OpenStream,
-    Principal,
     RecordEvents,
     Relate,
     Remember,
@@ -41,6 +40,7 @@ from engine.model.commands import (
     SupersedeItem,
 )
 from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRecorded
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.model.reference_resolution import ReferenceContext
 from engine.model.references import Domain, ItemReference

@@ -13,8 +13,9 @@ from engine.environment import Environment
 from engine.limits import Limits
 from engine.memory.lifecycle.retention.rules import read_rules
 from engine.memory.lifecycle.retention.run import RetentionRun, preview_rule
-from engine.model.commands import AddItem, EventInput, Principal, RecordEvents, Remember, ReviseItem, Undo
+from engine.model.commands import AddItem, EventInput, RecordEvents, Remember, ReviseItem, Undo
 from engine.model.events import ItemRetired
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.model.references import Reference
 from engine.runtime.clock import SystemClock

@@ -15,7 +15,6 @@ from engine.model.commands import (
     AddItem,
     EraseItem,
     EventInput,
-    Principal,
     RecordAnswer,
     RecordEvents,
     Remember,
@@ -23,6 +22,7 @@ from engine.model.commands import (
     ReviseItem,
     Undo,
 )
+from engine.model.principal import Principal
 from engine.model.references import Reference
 from engine.runtime.refusals import unwrap
 from engine.tenant.closed_tenants import ClosedTenantVisitor

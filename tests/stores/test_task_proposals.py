@@ -9,15 +9,8 @@ import pytest
 from engine.database.read.read_options import ReadOptions
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import (
-    AcceptProposal,
-    Command,
-    EventInput,
-    Principal,
-    Propose,
-    RecordEvents,
-    RejectProposal,
-)
+from engine.model.commands import AcceptProposal, Command, EventInput, Propose, RecordEvents, RejectProposal
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
 from engine.runtime.clock import SystemClock

@@ -21,7 +21,8 @@ from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import AddTask, EventInput, Principal, RecordEvents, Remember, ReviseItem
+from engine.model.commands import AddTask, EventInput, RecordEvents, Remember, ReviseItem
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt, Record
 from engine.runtime.clock import SystemClock
 from engine.tenant.registry import TenantRegistry

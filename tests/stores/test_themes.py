@@ -24,13 +24,13 @@ from engine.model.commands import (
     Embedding,
     EraseItem,
     EventInput,
-    Principal,
     RecordEvents,
     Remember,
     RetireItem,
     ReviseItem,
     Undo,
 )
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.model.references import Domain
 from engine.model.state import ItemState

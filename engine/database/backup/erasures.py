@@ -16,8 +16,9 @@ from engine.database.projections.columns.version_columns import Columns
 from engine.database.write.committer import Committer
 from engine.environment import Environment
 from engine.model.catalog_commands import ChangeTeam
-from engine.model.commands import CommandRequest, EraseItem, Principal
+from engine.model.commands import CommandRequest, EraseItem
 from engine.model.events import ItemErased, MembersChanged
+from engine.model.principal import Principal
 from engine.model.record_format import Record, decode_record
 from memql.errors import Refusal
 

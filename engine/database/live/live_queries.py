@@ -28,7 +28,7 @@ from engine.database.query.queries import QueryRequest, QueryResult, compile_cac
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.database.tenant_interface import TenantInterface
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from engine.model.reach import Reach
 from engine.runtime.refusals import RefusedError
 from engine.runtime.worker import Worker

@@ -16,7 +16,7 @@ from engine.database.projections.columns.version_columns import isin_codes
 from engine.database.query.queries import run
 from engine.database.read.read_options import ReadOptions
 from engine.database.tenant_interface import TenantInterface
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from engine.model.tracked_items import is_key_of_tracked_work
 from engine.runtime.refusals import unwrap
 from engine.text.time_expressions import DAY

@@ -5,7 +5,8 @@ from dataclasses import replace
 from engine.database.query.queries import QueryRequest, collect_items, open_result
 from engine.database.read.read_options import ReadOptions
 from engine.database.tenant_interface import TenantInterface
-from engine.model.commands import CreateGrant, Principal
+from engine.model.commands import CreateGrant
+from engine.model.principal import Principal
 from memql.catalog.kinds import SHAREABLE_KINDS
 
 

@@ -43,7 +43,7 @@ from engine.database.query.writes.transactions import TransactionRun, preview_tr
 from engine.database.read.read_options import LATEST, ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.database.tenant_interface import TenantInterface
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from engine.model.record_format import Record
 from engine.model.write_budget import WriteBudget
 from engine.runtime import tracing

@@ -9,8 +9,8 @@ from engine.database.query.result import QueryResult, result_columns
 from engine.database.query.write_summary import count_actions
 from engine.database.tenant_interface import TenantInterface
 from engine.model.catalog_commands import DeclareIndex, DropIndex
-from engine.model.commands import Principal
 from engine.model.events import Event, IndexDeclared, IndexDropped
+from engine.model.principal import Principal
 from engine.runtime.refusals import unwrap
 from memql.compiler import CompiledQuery
 from memql.errors import Refusal

@@ -8,8 +8,8 @@ import numpy as np
 from engine.database.journal import provenance
 from engine.database.journal.provenance import VersionChange, VersionState
 from engine.database.read.read_view import ReadView
-from engine.model.commands import INTERNAL_PREFIX
 from engine.model.events import ItemErased, ItemRecorded, ItemRetired, RelationRecorded, RelationRetired
+from engine.model.principal import INTERNAL_PREFIX
 from engine.model.record_format import Record
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState

@@ -29,8 +29,8 @@ from engine.database.read.screening_cache import ScreeningCache
 from engine.database.read.version_cache import VersionCache
 from engine.embedding.contract import Embedder
 from engine.limits import Limits
-from engine.model.commands import Principal
 from engine.model.label_changes import omit_label_changes
+from engine.model.principal import Principal
 from engine.model.state import ItemState, RelationState
 from engine.model.statement_reads import StatementReads
 from engine.runtime.cancellation import current_cancellation

@@ -4,9 +4,9 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from engine.database.write.decide.access import ACCESS_DENIED
 from engine.database.write.decide.decision import DecisionView
-from engine.model.commands import Principal
 from engine.model.events import ItemRecorded, RelationRecorded
 from engine.model.permissions import find_types
+from engine.model.principal import Principal
 from engine.model.state import ItemState, RelationState, create_item_state
 from memql.errors import Problem
 from memql.types.field_values import to_comparable

@@ -31,7 +31,7 @@ from engine.database.write.undo import decide_undo
 from engine.database.write.uniqueness import GroupKeys, check_uniqueness
 from engine.limits import Limits
 from engine.model.catalog_commands import ChangeTeam, DeclareTypes
-from engine.model.commands import Command, CommandRequest, Curate, EraseItem, Link, Principal, RecordVectors, Undo
+from engine.model.commands import Command, CommandRequest, Curate, EraseItem, Link, RecordVectors, Undo
 from engine.model.events import (
     IndexDeclared,
     ItemRecorded,
@@ -45,6 +45,7 @@ from engine.model.events import (
 from engine.model.grant import GrantResponse, find_response_roots
 from engine.model.home_records import CopyRecord
 from engine.model.item_names import NameQuery
+from engine.model.principal import Principal
 from engine.model.record_format import (
     CALLS_VERSION,
     SEED_VERSION,

@@ -43,9 +43,10 @@ from engine.database.write.prepared_decision import FIRST_PROVISIONAL, OUTDATED,
 from engine.database.write.tracking_view import TrackingView
 from engine.database.write.uniqueness import CommittedKeys, GroupKeys
 from engine.environment import Environment
-from engine.model.commands import CONSOLIDATION_ID, CommandRequest
+from engine.model.commands import CommandRequest
 from engine.model.document_commands import DocumentCommand
 from engine.model.events import apply_declaration
+from engine.model.principal import CONSOLIDATION_ID
 from engine.model.record_format import Receipt, Record, decode_record
 from engine.model.state import ItemState
 from memql.catalog.catalog import Catalog

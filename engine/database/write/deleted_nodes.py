@@ -6,7 +6,7 @@ import numpy as np
 
 from engine.database.write.decide.decision import DecisionView, neighbours
 from engine.database.write.erasure.stored_items import StoredItems
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from engine.model.state import NEVER, ItemState, RelationState
 from engine.runtime.refusals import RefusedError
 from memql.errors import invalid, not_found, over_limit

@@ -8,9 +8,10 @@ from typing import Literal
 from engine.database.write.commit_group import CommitGroup
 from engine.database.write.decide.decision import Decision
 from engine.database.write.prepared_decision import FIRST_PROVISIONAL, UNREAD_RELATIONS, ReadSet
-from engine.model.commands import CommandRequest, Principal
+from engine.model.commands import CommandRequest
 from engine.model.grant import GrantResponse
 from engine.model.item_names import NameQuery, normalize_name
+from engine.model.principal import Principal
 from engine.model.record_format import Record, StoredRecord
 from engine.model.state import ItemState, RelationState
 from memql.errors import Refusal

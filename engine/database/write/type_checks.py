@@ -20,8 +20,9 @@ from engine.database.write.decide.staged_view import StagedView
 from engine.database.write.decide.validation import MAX_PROBLEMS
 from engine.database.write.exposure_checks import DATA_MISMATCH, check_exposure, is_of_team
 from engine.database.write.uniqueness import DuplicateFinder, GroupKeys
-from engine.model.commands import CommandRequest, Curate, Principal
+from engine.model.commands import CommandRequest, Curate
 from engine.model.events import ItemRecorded, RelationRecorded, TypesDeclared
+from engine.model.principal import Principal
 from engine.model.state import NEVER, ItemState, RelationState
 from memql.catalog.captions import find_caption
 from memql.catalog.catalog import Catalog

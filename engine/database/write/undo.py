@@ -25,7 +25,7 @@ from engine.database.write.decide.validation import MAX_PROBLEMS
 from engine.database.write.deleted_nodes import find_deleted_nodes, find_detached_relations, is_replaced
 from engine.database.write.erasure.stored_items import StoredItems
 from engine.limits import Limits
-from engine.model.commands import CONSOLIDATION_ID, INTERNAL_PREFIX, FoldState, Principal, RecordVectors, Undo
+from engine.model.commands import FoldState, RecordVectors, Undo
 from engine.model.documents import is_versioned, read_document_details
 from engine.model.events import (
     FOLLOWED_SOURCE,
@@ -43,6 +43,7 @@ from engine.model.events import (
 )
 from engine.model.home_records import CheckHomeUndo
 from engine.model.pleas import PLEAS_ID, read_erased_ids
+from engine.model.principal import CONSOLIDATION_ID, INTERNAL_PREFIX, Principal
 from engine.model.record_format import Record
 from engine.model.state import ItemState, RelationState
 from engine.model.tracked_items import is_tracked, read_first_memory

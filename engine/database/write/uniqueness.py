@@ -17,8 +17,9 @@ from engine.database.journal.item_index import ItemIndex
 from engine.database.projections.columns.key_index import KeyIndex, KeyIndexes, hash_keys, read_key
 from engine.database.projections.columns.version_columns import Columns, Numbers, isin_codes
 from engine.database.write.decide.decision import Decision, DecisionView, with_step_number
-from engine.model.commands import CommandRequest, Curate, Principal
+from engine.model.commands import CommandRequest, Curate
 from engine.model.events import IndexDeclared, ItemRecorded, ItemRetired
+from engine.model.principal import Principal
 from engine.model.record_format import Record
 from engine.model.references import DOMAINS
 from engine.model.state import NEVER, ItemState, create_item_state

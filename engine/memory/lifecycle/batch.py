@@ -13,17 +13,8 @@ from engine.embedding.contract import Embedder
 from engine.embedding.recent_results import RecentResults
 from engine.memory.lifecycle.state import ConsolidationState
 from engine.memory.llm.findings import Findings
-from engine.model.commands import (
-    CONSOLIDATION_ID,
-    Command,
-    Embedding,
-    FoldState,
-    Principal,
-    Propose,
-    Remember,
-    RememberFact,
-    StateInput,
-)
+from engine.model.commands import Command, Embedding, FoldState, Propose, Remember, RememberFact, StateInput
+from engine.model.principal import CONSOLIDATION_ID, Principal
 from engine.model.references import ItemReference
 from engine.model.state import ItemState, RelationState
 from engine.runtime.refusals import unwrap

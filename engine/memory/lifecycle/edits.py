@@ -14,7 +14,8 @@ from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import Batch, StepContext
 from engine.memory.lifecycle.proposals.proposal_writer import write_planned
 from engine.memory.reads.overrides import find_overrides, has_overridden_end, is_untouched
-from engine.model.commands import EDITS_ID, Curate, Principal, ReviseItem
+from engine.model.commands import Curate, ReviseItem
+from engine.model.principal import EDITS_ID, Principal
 from engine.model.state import ItemState
 from engine.model.tracked_items import quotes_event
 from engine.text.corrections import differ_by_typos, join_words, repeat_correction

@@ -14,8 +14,8 @@ from engine.database.projections.columns.visibility import Scope
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.backlog import Backlog, read_first_batch
 from engine.memory.lifecycle.deferred_sections import DeferredSections
-from engine.model.commands import CONSOLIDATION_ID
 from engine.model.messages import is_transcript_only
+from engine.model.principal import CONSOLIDATION_ID
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from engine.text.gazetteer import ORGANIZATION, Gazetteer

@@ -14,9 +14,9 @@ from engine.database.read.lookup import find_entities
 from engine.database.read.read_view import ReadView
 from engine.database.read.tracked_items import list_own_versions
 from engine.memory.profiles.profile import Profile, read_profile
-from engine.model.commands import Principal
 from engine.model.instruction_scope import RequestedScope
 from engine.model.item_names import normalize_name
+from engine.model.principal import Principal
 from engine.model.state import ItemState
 from engine.text.gazetteer import BLOCKED, EntityRef, fold_for_lookup, to_entity_ref
 from engine.text.speakers import (

@@ -16,8 +16,9 @@ from engine.database.read.edited_messages import find_replaced_events
 from engine.database.read.hidden_sentences import find_hidden_sentences, read_memory_versions
 from engine.database.read.read_view import ReadView
 from engine.memory.reads.profile_items import read_pin
-from engine.model.commands import CONSOLIDATION_ID, IGNORED_REASON, MODEL_READING_REASON, REREAD_REASON, EraseItem, Undo
+from engine.model.commands import IGNORED_REASON, MODEL_READING_REASON, REREAD_REASON, EraseItem, Undo
 from engine.model.events import FOLLOWED_SOURCE
+from engine.model.principal import CONSOLIDATION_ID
 from engine.model.state import ItemState, RelationState
 from engine.text.corrections import has_similar_phrase, join_words
 from engine.text.fact_extractor import ExtractedFact

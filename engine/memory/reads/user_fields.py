@@ -2,8 +2,8 @@
 
 from engine.database.journal.provenance import RecordActors
 from engine.database.read.read_view import ReadView
-from engine.model.commands import CONSOLIDATION_ID
 from engine.model.permissions import find_types
+from engine.model.principal import CONSOLIDATION_ID
 from engine.model.state import ItemState
 from memql.catalog.access_rules import Operation
 from memql.catalog.type_constraints import NodeConstraint

@@ -10,7 +10,7 @@ from engine.database.query.writes.statement import RESULT_LOST
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.database.read.teams import list_teams
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from engine.model.record_format import Record
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError, unwrap

@@ -19,9 +19,9 @@ from engine.model.commands import (
     RetireRelation,
     ReviseItem,
     ReviseRelation,
-    is_principal_name,
 )
 from engine.model.permissions import may_delete
+from engine.model.principal import is_principal_name
 from engine.model.record_format import Receipt, create_receipt
 from engine.model.state import ItemState, RelationState
 from engine.model.statement_reads import NodeLookup, StatementReads

@@ -15,7 +15,7 @@ from engine.database.read.lookup import find_items
 from engine.database.read.restatements import find_restatements
 from engine.database.read.work_progress import compute_progress
 from engine.memory.forgetting.item_sentences import ItemSentences
-from engine.model.commands import CONSOLIDATION_ID
+from engine.model.principal import CONSOLIDATION_ID
 from engine.model.state import ItemState
 from memql.catalog.captions import Caption, find_caption
 from memql.catalog.kinds import REJECTION_REASONS, RUN_KIND

@@ -6,7 +6,7 @@ from contextlib import nullcontext
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from engine.tenant.tenant import Tenant
 from memql.catalog.partitions import HOME, Partition, PartitionMap
 from server.graphql.context import Context

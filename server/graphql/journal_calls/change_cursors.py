@@ -7,7 +7,7 @@ from typing import TypeAlias
 from engine.database.journal.feed import RECORD_END
 from engine.database.live.delivery_queue import Cursor as TimedCursor
 from engine.database.read.audit_log import find_split_position
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from engine.runtime.refusals import RefusedError, unwrap
 from engine.tenant.tenant import Tenant
 from memql.catalog.partitions import HOME, Partition, PartitionMap

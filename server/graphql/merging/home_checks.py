@@ -16,10 +16,11 @@ from engine.database.query.writes.statement import WriteStatement, build_request
 from engine.database.query.writes.transactions import check_drafts
 from engine.database.read.read_options import ReadOptions
 from engine.database.write.decide.placement import SPANS_PARTITIONS
-from engine.model.commands import Principal, Undo
+from engine.model.commands import Undo
 from engine.model.events import RecordUndone
 from engine.model.home_records import CheckHomeUndo
 from engine.model.partitions import MisplacedWrite
+from engine.model.principal import Principal
 from engine.runtime.refusals import RefusedError, unwrap
 from engine.tenant.tenant import Tenant
 from memql import ir

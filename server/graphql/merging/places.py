@@ -4,8 +4,9 @@ import asyncio
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
-from engine.model.commands import CONSOLIDATION_ID, Command, Principal
+from engine.model.commands import Command
 from engine.model.partitions import is_shared
+from engine.model.principal import CONSOLIDATION_ID, Principal
 from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant import Tenant
 from memql.catalog.access_rules import is_team_owner

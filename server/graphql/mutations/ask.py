@@ -17,7 +17,8 @@ from engine.memory.llm.answer_writer import QueryTool, write_answer
 from engine.memory.llm.language_model import LanguageModel
 from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.memory.reads.type_description import describe_types
-from engine.model.commands import GivenItem, Principal, RecordAnswer
+from engine.model.commands import GivenItem, RecordAnswer
+from engine.model.principal import Principal
 from engine.model.time_zones import to_zone
 from engine.runtime.refusals import RefusedError, unwrap
 from engine.tenant.tenant import Tenant

@@ -14,7 +14,8 @@ import orjson
 
 from engine.database.write.command_embedding import embed_command
 from engine.database.write.commit_group import MAX_KEY_CHARACTERS
-from engine.model.commands import Command, Curate, Principal, RecordEvents
+from engine.model.commands import Command, Curate, RecordEvents
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.model.write_budget import WriteBudget
 from engine.tenant.tenant import Tenant

@@ -14,11 +14,11 @@ from strawberry.scalars import JSON
 from engine.database.read.answers import find_consequences
 from engine.database.read.documents import find_sections
 from engine.database.read.read_options import ReadOptions
-from engine.model.commands import Principal
 from engine.model.document_commands import DocumentCommand, PutDocument, RemoveDocument, SectionInput
 from engine.model.documents import TextLink, read_document_details
 from engine.model.events import Event, ItemRecorded, ItemRetired
 from engine.model.partitions import MisplacedWrite
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt as WriteReceipt
 from engine.runtime.refusals import RefusedError, unwrap
 from engine.tenant.document_writer import estimate_bytes, write_documents

@@ -7,7 +7,7 @@ from typing import Any
 import strawberry
 import structlog
 
-from engine.model.commands import MAX_NAME_CHARACTERS, is_principal_name
+from engine.model.principal import MAX_NAME_CHARACTERS, is_principal_name
 from engine.tenant.tenant_source import check_tenant_name
 from memql.errors import Problem, Reason, Refusal, invalid
 from server.auth.api_keys import KeyRequest, KeyStore, NewKey

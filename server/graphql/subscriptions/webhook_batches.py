@@ -8,8 +8,8 @@ import orjson
 from engine.database.journal.feed import RECORD_END
 from engine.database.read.private_changes import remove_copied_changes
 from engine.database.read.read_view import ReadView
-from engine.model.commands import Principal
 from engine.model.events import ItemRecorded, RelationRecorded
+from engine.model.principal import Principal
 from engine.model.record_format import Record
 from engine.model.state import ItemState, RelationState
 from engine.tenant.partitions.journals import parse_journal_name

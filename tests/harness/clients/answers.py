@@ -3,7 +3,7 @@
 import asyncio
 from typing import Any
 
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from tests.harness.waiting import MAX_SECONDS
 from tests.server.conftest import Caller
 

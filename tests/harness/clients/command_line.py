@@ -13,8 +13,8 @@ from typer.testing import CliRunner, Result
 
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import Principal
 from engine.model.key_scopes import item_scope
+from engine.model.principal import Principal
 from engine.runtime.clock import SystemClock
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant

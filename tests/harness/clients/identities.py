@@ -7,7 +7,7 @@ from starlette.applications import Starlette
 from starlette.middleware import Middleware
 from starlette.routing import Route
 
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from engine.runtime.clock import SystemClock
 from server.auth.identity import Identity, Scope
 from server.config.request_limits import RequestLimits

@@ -13,7 +13,7 @@ from engine.database.query.parameters import bind_parameters
 from engine.database.query.queries import QueryResult, execute
 from engine.database.query.result import PathState
 from engine.database.read.read_view import ReadView
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from engine.model.state import ItemState, RelationState
 from memql.catalog.catalog import Catalog
 from memql.catalog.statistics import UNKNOWN, Statistics

@@ -13,7 +13,7 @@ from typing import Any, TypeAlias
 
 from engine.database.query.parameters import to_microseconds
 from engine.database.read.read_view import ReadView
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from engine.model.state import ItemState, RelationState
 from memql import ir
 from memql.catalog.kinds import RELATIONS

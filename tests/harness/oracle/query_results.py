@@ -16,7 +16,7 @@ from engine.database.query.operators import scan
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.graph_engines import GraphEngine
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.oracle.comparison import compile_question, run_on_engine

@@ -22,7 +22,6 @@ from engine.model.commands import (
     Link,
     MeetEntity,
     NameEntity,
-    Principal,
     RecordEvents,
     Relate,
     Remember,
@@ -35,6 +34,7 @@ from engine.model.commands import (
     SupersedeItem,
     Undo,
 )
+from engine.model.principal import Principal
 from engine.model.references import Domain
 
 WORDS = ("tea", "coffee", "river", "stone", "paper", "lamp", "winter", "garden")

@@ -10,7 +10,8 @@ from engine.database.read.read_view import ReadView
 from engine.embedding.contract import Embedder
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import Command, EventInput, Principal, RecordEvents
+from engine.model.commands import Command, EventInput, RecordEvents
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.model.references import Domain
 from engine.model.state import ItemState

@@ -7,7 +7,8 @@ It can have any length. The same seed generates the same conversation.
 import random
 from datetime import UTC, datetime, timedelta
 
-from engine.model.commands import Command, EventInput, NameEntity, Principal, RecordEvents
+from engine.model.commands import Command, EventInput, NameEntity, RecordEvents
+from engine.model.principal import Principal
 from engine.model.references import Domain
 
 START = datetime(2026, 3, 2, 9, tzinfo=UTC)

@@ -24,7 +24,6 @@ from engine.model.commands import (
     EventInput,
     Link,
     OpenStream,
-    Principal,
     RecordEvents,
     Relate,
     Remember,
@@ -33,6 +32,7 @@ from engine.model.commands import (
     SetGoal,
     SupersedeItem,
 )
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
 from engine.runtime.clock import SystemClock

@@ -4,11 +4,8 @@ import itertools
 from datetime import timedelta
 
 from engine.database.read.read_options import ReadOptions
-from engine.model.commands import (
-    EventInput,
-    Principal,
-    RecordEvents,
-)
+from engine.model.commands import EventInput, RecordEvents
+from engine.model.principal import Principal
 from engine.runtime.refusals import unwrap
 from memql.types.values import FOREVER
 from tests.harness.worlds.consolidation import NOON

@@ -15,7 +15,8 @@ from engine.database.query.queries import QueryResult, run
 from engine.database.read.read_options import LATEST, ReadOptions
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import Command, Principal
+from engine.model.commands import Command
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal

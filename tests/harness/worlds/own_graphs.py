@@ -2,7 +2,8 @@
 
 from datetime import UTC, date, datetime
 
-from engine.model.commands import CreateGrant, EraseItem, Principal, Remember
+from engine.model.commands import CreateGrant, EraseItem, Remember
+from engine.model.principal import Principal
 from tests.harness.worlds.consolidation import ADA, ADMIN, BO
 from tests.harness.worlds.queries import Question
 

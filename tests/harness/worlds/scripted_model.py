@@ -9,7 +9,8 @@ from typing import Any
 from engine.embedding.contract import Embedder
 from engine.memory.llm.language_model import LanguageModel
 from engine.memory.llm.model_extractor import ModelFactExtractor
-from engine.model.commands import EventInput, Principal, RecordEvents
+from engine.model.commands import EventInput, RecordEvents
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
 from engine.runtime.clock import SystemClock

@@ -16,7 +16,8 @@ from engine.database.read.read_view import ReadView
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.catalog_commands import DeclareLabel
-from engine.model.commands import Command, Link, NameEntity, Principal, Relate, Remember, ReviseItem
+from engine.model.commands import Command, Link, NameEntity, Relate, Remember, ReviseItem
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Set
 from dataclasses import dataclass, field
 from typing import Any
 
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from memql.types.values import FOREVER, iso
 from tests.harness.worlds.live_tenant import ManualClock
 from tests.server.conftest import Caller

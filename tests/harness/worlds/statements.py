@@ -9,7 +9,7 @@ import pytest
 from engine.database.query.queries import QueryResult, run
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from engine.runtime.clock import SystemClock
 from engine.runtime.refusals import unwrap
 from engine.tenant.tenant import Tenant

@@ -17,7 +17,6 @@ from engine.model.commands import (
     FoldState,
     Link,
     NameEntity,
-    Principal,
     RecordEvents,
     Relate,
     Remember,
@@ -27,6 +26,7 @@ from engine.model.commands import (
     StateInput,
     SupersedeItem,
 )
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.model.references import Domain
 from engine.model.state import ItemState, RelationState

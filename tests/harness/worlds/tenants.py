@@ -16,7 +16,6 @@ from engine.model.commands import (
     AddItem,
     Command,
     EraseItem,
-    Principal,
     Relate,
     Remember,
     RetireItem,
@@ -25,6 +24,7 @@ from engine.model.commands import (
     ReviseRelation,
     SupersedeItem,
 )
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant

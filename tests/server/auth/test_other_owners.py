@@ -2,7 +2,7 @@
 
 import pytest
 
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from server.auth.identity import ROLES, Role
 
 FACTS = "{ facts(waitForMemories: true) { nodes { text object } } entities { nodes { name category owner } } }"

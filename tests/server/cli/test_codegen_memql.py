@@ -16,7 +16,8 @@ from typer.testing import CliRunner, Result
 
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import AddTask, Command, Link, NameEntity, Principal, Remember
+from engine.model.commands import AddTask, Command, Link, NameEntity, Remember
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.runtime.clock import SystemClock
 from engine.tenant.registry import TenantRegistry

@@ -20,7 +20,8 @@ from typer.testing import CliRunner, Result
 from engine.database.journal.directory_lock import DirectoryLock
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import Principal, Remember
+from engine.model.commands import Remember
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.runtime.clock import SystemClock
 from engine.tenant.registry import TenantRegistry

@@ -18,7 +18,8 @@ from typer.testing import CliRunner, Result
 
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import Command, EventInput, Link, NameEntity, Principal, RecordEvents, Remember
+from engine.model.commands import Command, EventInput, Link, NameEntity, RecordEvents, Remember
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.runtime.clock import SystemClock
 from engine.tenant.registry import TenantRegistry

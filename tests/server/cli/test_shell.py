@@ -22,7 +22,8 @@ from typer.testing import CliRunner, Result
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.catalog_commands import DeclareKind, PropertyInput
-from engine.model.commands import NameEntity, Principal, Remember
+from engine.model.commands import NameEntity, Remember
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.runtime.clock import SystemClock
 from engine.tenant.registry import TenantRegistry

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 
 GRAPH = """
     query ($around: [ID!], $hops: Int! = 1, $owner: String, $asOf: AsOf, $minWeight: Float! = 0, $maxNodes: Int! = 99,

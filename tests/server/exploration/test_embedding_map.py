@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from tests.harness.hash_embedder import HashEmbedder
 
 MAP = """

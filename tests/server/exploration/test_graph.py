@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from tests.harness.example_counts import list_seeds
 
 GRAPH = """

@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 
 from engine.database.journal.feed import RECORD_END
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from server.graphql.connections.cursors import ChangeCursor, format_cursor
 from tests.harness.clients.statements import run_query, run_statement
 from tests.harness.servers.server_process import connect_websocket

@@ -8,7 +8,8 @@ import pytest
 
 from engine.database.read.search_counts import FILE_NAME, QUARTER_HOUR
 from engine.memory.lifecycle.batch import WORKER
-from engine.model.commands import AddItem, FoldState, Principal, StateInput
+from engine.model.commands import AddItem, FoldState, StateInput
+from engine.model.principal import Principal
 from engine.runtime.refusals import unwrap
 from tests.harness.clients.answers import ANN, BOB, DAY, answer, remember, rows, wait_for_usage
 from tests.harness.fake_clock import ManualClock

@@ -7,7 +7,7 @@ from typing import Any
 import orjson
 import pytest
 
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from server.auth.identity import LOCAL
 from server.config.request_limits import RequestLimits
 from server.graphql.subscriptions.operation_stream import Caller as StreamCaller

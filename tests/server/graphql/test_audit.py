@@ -3,7 +3,7 @@ else."""
 
 from typing import Any
 
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from tests.harness.clients.statements import run_statement
 
 AUDIT = """

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from memql.types.values import iso
 from tests.harness.clients.answers import DAY, answer, list_answers, remember, rows
 from tests.harness.clients.grants import GRANTS, find_code, share, texts

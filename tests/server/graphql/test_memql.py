@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 
 MEMQL_QUERY = """
     query ($query: String!, $params: JSON, $atLeast: Position) {

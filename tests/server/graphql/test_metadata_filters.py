@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.repository import ROOT
 

@@ -6,7 +6,8 @@ from datetime import UTC, datetime, timedelta, timezone
 import pytest
 
 from engine.database.write.commit_group import digest_request
-from engine.model.commands import CommandRequest, EventInput, Principal, RecordEvents
+from engine.model.commands import CommandRequest, EventInput, RecordEvents
+from engine.model.principal import Principal
 from tests.harness.hash_embedder import HashEmbedder
 
 CONTEXT = "query ($text: String!) { promptContext(input: {text: $text, waitForMemories: true}) { text notices } }"

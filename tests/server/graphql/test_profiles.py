@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 import pytest_asyncio
 
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from tests.server.conftest import Caller, run_server
 
 pytestmark = pytest.mark.asyncio(loop_scope="module")

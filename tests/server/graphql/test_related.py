@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 
 ITEMS = """
     query ($where: ItemFilter, $kinds: [String!], $order: [ItemOrder!], $first: Int, $last: Int, $after: String,

@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from typing import Any
 
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from tests.harness.clients.answers import ANN, DAY, answer, remember, wait_for_usage
 from tests.harness.clients.operations import ADD_RETENTION_RULE, APPLY_RETENTION_RULES
 from tests.harness.fake_clock import ManualClock

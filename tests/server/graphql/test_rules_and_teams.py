@@ -2,7 +2,7 @@
 
 import pytest
 
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from server.auth.identity import ROLES, Role
 from tests.harness.clients.typed_api import TypedApi, codes, pluck
 from tests.harness.film_shop import FILM_TYPES, FILMS, TICKET_TYPES

@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 from numpy.typing import NDArray
 
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from memql.errors import Refusal, unavailable
 from tests.harness.hash_embedder import HashEmbedder
 

@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 from mcp import Client
 
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from server.cli.output import summarize_item
 from server.cli.search import SEARCH_QUERY
 from server.mcp.tools import create_mcp_server

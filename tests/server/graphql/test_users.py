@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from engine.model.commands import CONSOLIDATION_ID, Principal
+from engine.model.principal import CONSOLIDATION_ID, Principal
 from tests.server.conftest import Caller
 
 USERS = """query ($search: String! = "", $first: Int) {

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 
 PAGE = """
     query ($where: ItemFilter, $kinds: [String!], $first: Int! = 100, $after: String, $atLeast: Position) {

@@ -11,7 +11,8 @@ import pytest
 
 from engine.database.query.execution import QueryExecution
 from engine.limits import Limits
-from engine.model.commands import Principal, Remember
+from engine.model.commands import Remember
+from engine.model.principal import Principal
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from server.auth.identity import Identity, Scope

@@ -8,7 +8,7 @@ from typing import Any
 import httpx
 import pytest
 
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from server.auth.identity import LOCAL, Identity, Scope
 from server.config.request_limits import RequestLimits
 from server.graphql.policy import cost_rates as rates

@@ -27,7 +27,6 @@ from engine.model.commands import (
     EraseItem,
     EventInput,
     Link,
-    Principal,
     RecordEvents,
     Relate,
     Remember,
@@ -35,6 +34,7 @@ from engine.model.commands import (
     ReviseItem,
     SetGoal,
 )
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.runtime.clock import SystemClock
 from engine.tenant.registry import TenantRegistry

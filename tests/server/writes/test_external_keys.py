@@ -4,8 +4,8 @@ import asyncio
 
 import pytest
 
-from engine.model.commands import Principal
 from engine.model.item_names import MAX_NAMED_ITEMS
+from engine.model.principal import Principal
 from memql.types.values import iso
 from tests.harness.fake_clock import ManualClock
 from tests.harness.hash_embedder import HashEmbedder

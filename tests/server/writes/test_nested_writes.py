@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 
 WRITE_BATCH_MUTATION = """
     mutation ($input: WriteBatchInput!) {

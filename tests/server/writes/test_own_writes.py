@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from engine.limits import Limits
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from server.auth.identity import LOCAL
 from tests.server.conftest import needs_owner
 

@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from memql.errors import Refusal, forbidden
 from server.auth.identity import ROLES, Role
 from server.mcp.tools import create_mcp_server

@@ -5,7 +5,7 @@ import json
 import pytest
 
 from engine.limits import Limits
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from server.auth.identity import Scope
 
 EVENTS = """

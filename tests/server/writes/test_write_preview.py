@@ -1,6 +1,6 @@
 """The field `writePreview`."""
 
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from tests.server.conftest import Caller
 
 PREVIEW = """

@@ -14,7 +14,8 @@ from engine.memory.lifecycle.reading_progress import find_waiting_ranges
 from engine.memory.lifecycle.revision.backfill import backfill_facts
 from engine.memory.llm.language_model import LanguageModel
 from engine.memory.llm.model_extractor import ModelFactExtractor
-from engine.model.commands import EraseItem, EventInput, Principal, RecordEvents, RetireItem
+from engine.model.commands import EraseItem, EventInput, RecordEvents, RetireItem
+from engine.model.principal import Principal
 from engine.runtime.clock import SystemClock
 from engine.runtime.refusals import RefusedError
 from engine.text.rule_extractor import RuleFactExtractor

@@ -5,7 +5,8 @@ from dataclasses import replace
 import pytest
 
 from engine.model.catalog_commands import DeclareKind
-from engine.model.commands import CONSOLIDATION_ID, EventInput, RecordEvents, Remember
+from engine.model.commands import EventInput, RecordEvents, Remember
+from engine.model.principal import CONSOLIDATION_ID
 from engine.text.fact_extractor import EntityDescription
 from memql.errors import Refusal
 from tests.harness.chat_api import chat_response, fact, requests

@@ -13,17 +13,8 @@ from engine.database.read.read_view import ReadView
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.catalog_commands import DeclareKind, PropertyInput, SetCatalog
-from engine.model.commands import (
-    AddItem,
-    Command,
-    EraseItem,
-    EventInput,
-    NameEntity,
-    Principal,
-    RecordEvents,
-    Remember,
-    SetGoal,
-)
+from engine.model.commands import AddItem, Command, EraseItem, EventInput, NameEntity, RecordEvents, Remember, SetGoal
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant

@@ -23,7 +23,8 @@ from engine.database.projections.columns.version_columns import Columns
 from engine.database.query.queries import QueryResult, run
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import EraseItem, Principal
+from engine.model.commands import EraseItem
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant

@@ -8,7 +8,8 @@ from engine.database.projections.texts import projection
 from engine.database.read.read_options import ReadOptions
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import Principal, Remember
+from engine.model.commands import Remember
+from engine.model.principal import Principal
 from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from tests.harness.waiting import MAX_SECONDS, wait_until

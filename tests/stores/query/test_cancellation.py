@@ -15,7 +15,8 @@ from engine.database.query.queries import QueryResult, execute, run
 from engine.database.read.read_view import ReadView
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import Principal, Remember
+from engine.model.commands import Remember
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.runtime.cancellation import Cancellation, current_cancellation, run_in_thread
 from engine.runtime.clock import SystemClock

@@ -24,13 +24,13 @@ from engine.model.commands import (
     EventInput,
     Link,
     NameEntity,
-    Principal,
     RecordEvents,
     Remember,
     RetireItem,
     ReviseItem,
     SetGoal,
 )
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant

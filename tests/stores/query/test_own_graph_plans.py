@@ -6,7 +6,7 @@ import pytest
 
 from engine.database.projections.columns import statistics
 from engine.database.query.lazy_values import LazyGraph
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from tests.harness.worlds.consolidation import ADMIN, BO
 from tests.harness.worlds.harbour import Harbour
 

@@ -13,17 +13,8 @@ from engine.database.query.queries import QueryResult, run
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.catalog_commands import DeclareRelationKind
-from engine.model.commands import (
-    Command,
-    DeriveInsight,
-    EventInput,
-    Link,
-    NameEntity,
-    Principal,
-    RecordEvents,
-    Relate,
-    Remember,
-)
+from engine.model.commands import Command, DeriveInsight, EventInput, Link, NameEntity, RecordEvents, Relate, Remember
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant

@@ -9,7 +9,8 @@ import pytest
 from engine.database.query.queries import QueryResult, run
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import Link, Principal, Remember
+from engine.model.commands import Link, Remember
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant

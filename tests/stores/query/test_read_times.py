@@ -18,7 +18,6 @@ from engine.model.commands import (
     Command,
     EraseItem,
     NameEntity,
-    Principal,
     Relate,
     Remember,
     RetireItem,
@@ -27,6 +26,7 @@ from engine.model.commands import (
     ReviseRelation,
     SupersedeItem,
 )
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant

@@ -22,12 +22,12 @@ from engine.model.commands import (
     Embedding,
     EventInput,
     Link,
-    Principal,
     RecordEvents,
     Remember,
     RetireItem,
     ReviseItem,
 )
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant

@@ -17,7 +17,8 @@ from engine.database.query.operators import scan
 from engine.database.query.queries import QueryPlan, QueryResult, compile_cached, execute, plan_query, run
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import Command, Embedding, EraseItem, Link, Principal, Relate, Remember, ReviseItem
+from engine.model.commands import Command, Embedding, EraseItem, Link, Relate, Remember, ReviseItem
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.runtime.clock import SystemClock
 from engine.runtime.refusals import unwrap

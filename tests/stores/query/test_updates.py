@@ -6,7 +6,8 @@ import pytest
 
 from engine.database.query.queries import json_rows, run
 from engine.model.catalog_commands import DeclareKind, PropertyInput
-from engine.model.commands import EraseItem, NameEntity, Principal, Undo
+from engine.model.commands import EraseItem, NameEntity, Undo
+from engine.model.principal import Principal
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.waiting import MAX_SECONDS, wait_until
 from tests.harness.worlds.consolidation import ADA, ADMIN, BO

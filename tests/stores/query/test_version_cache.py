@@ -10,7 +10,8 @@ import pytest
 
 from engine.database.read.read_options import LATEST, ReadOptions
 from engine.limits import Limits
-from engine.model.commands import EraseItem, Link, Principal, Remember, RetireItem, ReviseItem
+from engine.model.commands import EraseItem, Link, Remember, RetireItem, ReviseItem
+from engine.model.principal import Principal
 from engine.model.state import ItemState
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal

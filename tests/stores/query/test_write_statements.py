@@ -15,7 +15,8 @@ from engine.database.read.read_view import ReadView
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.catalog_commands import DeclareKind, DeclareLabel, PropertyInput, SetCatalog
-from engine.model.commands import EraseItem, EventInput, NameEntity, Principal, RecordEvents, Remember
+from engine.model.commands import EraseItem, EventInput, NameEntity, RecordEvents, Remember
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt, Record
 from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant

@@ -32,7 +32,6 @@ from engine.model.commands import (
     Link,
     NameEntity,
     OpenStream,
-    Principal,
     RecordEvents,
     Relate,
     Remember,
@@ -44,6 +43,7 @@ from engine.model.commands import (
     StateInput,
     SupersedeItem,
 )
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.model.references import ItemReference
 from engine.model.state import ItemState

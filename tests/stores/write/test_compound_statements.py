@@ -12,7 +12,6 @@ from engine.model.commands import (
     Link,
     MeetEntity,
     NameEntity,
-    Principal,
     Relate,
     Remember,
     RetireItem,
@@ -22,6 +21,7 @@ from engine.model.commands import (
     SupersedeItem,
 )
 from engine.model.events import ItemRecorded, RelationRecorded, StatementExecuted
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt, decode_record
 from memql.types.values import FOREVER
 from tests.harness.ledger import ME, Ledger

@@ -8,7 +8,8 @@ from engine.database.export.journal_export import export_everything, read_part
 from engine.database.export.journal_import import import_journal
 from engine.database.query.queries import QueryRequest, open_result, run
 from engine.model.catalog_commands import ConfigureTenant, DeclareIndex, DeclareKind, DeclareLabel, PropertyInput
-from engine.model.commands import CommandRequest, Principal, Remember, RetireItem, ReviseItem, Undo
+from engine.model.commands import CommandRequest, Remember, RetireItem, ReviseItem, Undo
+from engine.model.principal import Principal
 from engine.runtime.refusals import RefusedError
 from memql.errors import Refusal
 from tests.harness.worlds.statements import ADMIN, ANN, BOB, execute, open_tenant, refuse, tenant

@@ -8,13 +8,13 @@ from engine.model.commands import (
     EventInput,
     Link,
     NameEntity,
-    Principal,
     RecordEvents,
     Relate,
     Remember,
     RememberFact,
     SupersedeItem,
 )
+from engine.model.principal import Principal
 from tests.harness.ledger import Ledger
 
 NOON = datetime(2020, 3, 14, 12, tzinfo=UTC)

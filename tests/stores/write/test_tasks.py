@@ -9,7 +9,6 @@ from engine.model.commands import (
     AcceptProposal,
     AddTask,
     Curate,
-    Principal,
     Propose,
     Relate,
     Remember,
@@ -19,6 +18,7 @@ from engine.model.commands import (
     SetGoal,
     SupersedeItem,
 )
+from engine.model.principal import Principal
 from memql.types.values import instant
 from tests.harness.ledger import ME, Ledger
 

@@ -4,7 +4,6 @@ from typing import Any
 
 from engine.model.catalog_commands import DeclareLabel
 from engine.model.commands import (
-    CONSOLIDATION_ID,
     AcceptProposal,
     AddItem,
     AddTask,
@@ -14,7 +13,6 @@ from engine.model.commands import (
     FoldState,
     Link,
     NameEntity,
-    Principal,
     Propose,
     RecordEvents,
     Relate,
@@ -27,6 +25,7 @@ from engine.model.commands import (
     SupersedeItem,
     Undo,
 )
+from engine.model.principal import CONSOLIDATION_ID, Principal
 from engine.model.state import ItemState, RelationState
 from tests.harness.ledger import Ledger
 

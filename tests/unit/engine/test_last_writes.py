@@ -1,7 +1,7 @@
 """The positions that reads wait for, to include the writes of their principal."""
 
-from engine.model.commands import CONSOLIDATION_ID, Principal
 from engine.model.events import ItemRecorded
+from engine.model.principal import CONSOLIDATION_ID, Principal
 from engine.model.record_format import Record
 from engine.tenant import readiness
 

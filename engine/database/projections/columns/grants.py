@@ -19,7 +19,6 @@ from engine.database.projections.columns.grant_selection import GrantSelector
 from engine.database.projections.columns.shared_access import NO_SHARED_ACCESS, SharedAccess
 from engine.database.projections.columns.version_columns import Columns, Numbers, isin_codes
 from engine.limits import Limits
-from engine.model.commands import Principal
 from engine.model.events import (
     Event,
     ItemErased,
@@ -30,6 +29,7 @@ from engine.model.events import (
     RelationRetired,
 )
 from engine.model.grant import ORGANIZATION, Grant, GrantResponse, read_grant, read_response
+from engine.model.principal import Principal
 from engine.model.record_format import Record
 from memql.catalog.access_rules import is_team_owner
 from memql.catalog.catalog import Catalog

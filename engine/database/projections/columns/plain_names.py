@@ -19,8 +19,8 @@ from engine.database.projections.columns.shapes import Shape, ShapeTable, ShapeU
 from engine.database.projections.columns.version_columns import Columns, Mask, Numbers
 from engine.database.projections.columns.visibility import visible_owners
 from engine.limits import Limits
-from engine.model.commands import Principal
 from engine.model.events import RelationRecorded
+from engine.model.principal import Principal
 from engine.model.record_format import Record
 from engine.model.references import DOMAINS
 from engine.model.relation_runs import RelationRun, collapse_column

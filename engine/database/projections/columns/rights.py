@@ -14,7 +14,7 @@ from engine.database.projections.columns.shared_access import SharedAccess, isin
 from engine.database.projections.columns.teams import Teams
 from engine.database.projections.columns.version_columns import Columns, Numbers, isin_codes
 from engine.database.projections.columns.visibility import Scope, visible_owners
-from engine.model.commands import INTERNAL_PREFIX, Principal
+from engine.model.principal import INTERNAL_PREFIX, Principal
 from engine.model.reach import NO_REACH, Reach
 from engine.model.references import DOMAINS
 from memql.catalog.access_rules import to_team_owner

@@ -20,7 +20,7 @@ from engine.database.projections.columns.properties import STRING_LIST, Property
 from engine.database.projections.columns.shared_access import unite
 from engine.database.projections.columns.version_columns import Columns, Mask, Numbers, Rows
 from engine.database.projections.columns.visibility import Scope, create_scope
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from engine.model.references import DOMAINS
 from memql.catalog.statistics import UNKNOWN, Direction, Statistics, round_to_power_of_two
 from memql.types.plain_nodes import PLAIN_KIND

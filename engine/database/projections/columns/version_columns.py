@@ -19,9 +19,9 @@ from engine.database.journal.item_index import ItemIndex, author_of
 from engine.database.journal.journal import JournalError
 from engine.database.projections.columns.array_file import Arrays, capacity_for
 from engine.database.projections.columns.grouped_rows import GroupedRows
-from engine.model.commands import CONSOLIDATION_ID
 from engine.model.events import ItemErased, ItemRecorded, ItemRetired, StateFolded, VersionsErased
 from engine.model.local_time import MAX_CLOCK_SKEW
+from engine.model.principal import CONSOLIDATION_ID
 from engine.model.record_format import Record
 from engine.model.references import DOMAINS
 from engine.model.state import NEVER, ItemState

@@ -21,7 +21,7 @@ from engine.database.projections.columns.version_columns import (
     Rows,
     isin_codes,
 )
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from engine.model.state import NEVER
 
 _MIN_TABLE_LOOKUPS = 4_096

@@ -8,8 +8,8 @@ from collections.abc import Iterable, Mapping
 from engine.database.query.errors import query_error
 from engine.database.query.updates.draft_graph import DraftGraph, Entity
 from engine.database.read.read_view import ReadView
-from engine.model.commands import ORGANIZATION_ID
 from engine.model.permissions import belongs_to_organization, find_default_owner, may_name_owner
+from engine.model.principal import ORGANIZATION_ID
 from engine.model.references import DOMAINS
 from memql.catalog.adoption import find_adopted_properties
 from memql.catalog.catalog import Catalog

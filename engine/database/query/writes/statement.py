@@ -31,8 +31,9 @@ from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.database.read.restatements import MAX_LISTED_ITEMS, describe_restatements, find_restatements, list_items
 from engine.database.tenant_interface import TenantInterface
-from engine.model.commands import Curate, Principal, RetireItem, SupersedeItem
+from engine.model.commands import Curate, RetireItem, SupersedeItem
 from engine.model.events import FOLLOWED_SOURCE, SAME_STATEMENT, Event, ItemRecorded, ItemRetired, StatementExecuted
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt, Record
 from engine.model.statement_reads import StatementReads
 from engine.model.write_budget import WriteBudget

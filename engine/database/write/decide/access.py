@@ -12,9 +12,9 @@ import orjson
 from engine.database.write.decide.decision import DecisionView
 from engine.database.write.decide.grants import is_grant_to
 from engine.database.write.decide.staged_view import StagedView
-from engine.model.commands import Principal
 from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRecorded, RelationRetired
 from engine.model.permissions import find_types, is_permitted
+from engine.model.principal import Principal
 from engine.model.state import ItemState, RelationState, create_item_state
 from engine.runtime.refusals import RefusedError
 from memql.catalog.access_rules import NO_RULE, AccessRule, Operation, is_team_owner, to_team_name

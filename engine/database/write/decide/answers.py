@@ -10,9 +10,10 @@ from engine.database.write.decide.items import find_editable_item, revise_item
 from engine.database.write.decide.streams import find_stream
 from engine.database.write.decide.validation import Validator
 from engine.model.answer_query import read_answer_query
-from engine.model.commands import GivenItem, Principal, RateAnswer, RecordAnswer, ReviseItem
+from engine.model.commands import GivenItem, RateAnswer, RecordAnswer, ReviseItem
 from engine.model.events import Event, ItemRecorded, RelationRecorded, RelationRetired
 from engine.model.grant import ORGANIZATION
+from engine.model.principal import Principal
 from engine.model.reference_resolution import ReferenceContext
 from engine.model.references import ItemReference
 from engine.model.state import ItemState

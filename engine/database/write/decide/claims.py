@@ -4,8 +4,8 @@ from collections.abc import Sequence
 
 from engine.database.write.decide.decision import DecisionView
 from engine.model.claims import OBJECT, SUBJECT, is_claim
-from engine.model.commands import CONSOLIDATION_ID, Principal
 from engine.model.events import Event, ItemRecorded, RelationRecorded
+from engine.model.principal import CONSOLIDATION_ID, Principal
 from engine.runtime.refusals import RefusedError
 from memql.catalog.kinds import CLAIM_KIND
 from memql.errors import forbidden

@@ -5,11 +5,11 @@ from dataclasses import dataclass, replace
 from typing import Any, Literal, Protocol
 
 from engine.limits import Limits
-from engine.model.commands import Principal
 from engine.model.events import Event, ItemRecorded, Vector
 from engine.model.grant import GrantResponse
 from engine.model.item_names import NameQuery
 from engine.model.permissions import may_name_owner
+from engine.model.principal import Principal
 from engine.model.record_format import Record, SkippedEvent
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.references import ItemReference

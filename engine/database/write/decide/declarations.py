@@ -20,7 +20,7 @@ from engine.model.catalog_commands import (
     PropertyInput,
     SetCatalog,
 )
-from engine.model.commands import FoldState, Principal
+from engine.model.commands import FoldState
 from engine.model.events import (
     CatalogSet,
     IndexDeclared,
@@ -35,6 +35,7 @@ from engine.model.events import (
     TypesDeclared,
     apply_declaration,
 )
+from engine.model.principal import Principal
 from engine.runtime.refusals import RefusedError
 from engine.text.labels.labels import CONTENT_LABELS, LABELS, PINNABLE_LABELS
 from memql.catalog.catalog import KIND_NAME, PREFIX, PROPERTY_NAME, RELATION_NAME

@@ -21,7 +21,6 @@ from engine.model.commands import (
     Link,
     NameEntity,
     NewItem,
-    Principal,
     RememberFact,
     RetireItem,
     ReviseItem,
@@ -39,6 +38,7 @@ from engine.model.events import (
 from engine.model.key_scopes import item_scope
 from engine.model.permissions import may_delete
 from engine.model.pleas import is_erasure_proposal, read_target_ids
+from engine.model.principal import Principal
 from engine.model.state import ItemState, RelationState
 from engine.model.tracked_items import read_sort
 from engine.runtime.refusals import RefusedError

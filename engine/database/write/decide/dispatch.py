@@ -41,7 +41,6 @@ from engine.model.catalog_commands import (
     SetCatalog,
 )
 from engine.model.commands import (
-    CONSOLIDATION_ID,
     REREAD_STATEMENT,
     SETTINGS_STATEMENT,
     UNDO_CHANGE_STATEMENT,
@@ -55,7 +54,6 @@ from engine.model.commands import (
     FoldState,
     NewItem,
     OpenStream,
-    Principal,
     Propose,
     RateAnswer,
     RecordAnswer,
@@ -74,6 +72,7 @@ from engine.model.commands import (
 )
 from engine.model.document_commands import PutDocument, RemoveDocument
 from engine.model.events import DependentsFollowed, ItemRecorded, ItemRetired
+from engine.model.principal import CONSOLIDATION_ID, Principal
 from engine.model.record_format import SkippedEvent
 from engine.runtime.refusals import RefusedError
 from memql.catalog.partitions import HOME

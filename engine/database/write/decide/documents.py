@@ -14,7 +14,7 @@ from engine.database.write.decide.dependents import find_memory
 from engine.database.write.decide.staged_view import StagedView
 from engine.database.write.decide.statements import DecideStep
 from engine.database.write.decide.validation import Validator
-from engine.model.commands import Link, OpenStream, Principal, Relate, Remember, RetireItem, ReviseItem
+from engine.model.commands import Link, OpenStream, Relate, Remember, RetireItem, ReviseItem
 from engine.model.document_commands import DocumentCommand, PutDocument, RemoveDocument, SectionInput
 from engine.model.documents import (
     DOCUMENT_KEY,
@@ -34,6 +34,7 @@ from engine.model.documents import (
 from engine.model.events import ItemRecorded, ItemRetired, RelationRetired
 from engine.model.item_names import NameQuery, digest_texts
 from engine.model.messages import inherit_metadata
+from engine.model.principal import Principal
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from engine.text.headings import clean_heading

@@ -10,10 +10,11 @@ from engine.database.write.decide import facts, items
 from engine.database.write.decide.cycles import check_cycle
 from engine.database.write.decide.decision import Decision, DecisionView, neighbours
 from engine.database.write.decide.staged_view import StagedView
-from engine.model.commands import Link, Principal, RememberFact, ReviseItem, SupersedeItem
+from engine.model.commands import Link, RememberFact, ReviseItem, SupersedeItem
 from engine.model.events import ItemRetired, RelationRecorded, RelationRetired
 from engine.model.item_names import normalize_name
 from engine.model.partitions import is_shared
+from engine.model.principal import Principal
 from engine.model.state import ItemState, RelationState
 from engine.runtime.refusals import RefusedError
 from memql.catalog.kinds import POSSIBLY_OUTDATED_BY

@@ -6,9 +6,9 @@ from collections.abc import Sequence
 
 from engine.database.write.decide.decision import DecisionView
 from engine.database.write.decide.staged_view import StagedView
-from engine.model.commands import CONSOLIDATION_ID, Principal
 from engine.model.events import Event, ItemRecorded
 from engine.model.key_scopes import item_scope, scoped_key
+from engine.model.principal import CONSOLIDATION_ID, Principal
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from memql.errors import conflict

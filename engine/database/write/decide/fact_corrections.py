@@ -8,9 +8,10 @@ from engine.database.write.decide import items
 from engine.database.write.decide.decision import Decision, DecisionView, neighbours
 from engine.database.write.decide.facts import check_contradictions
 from engine.database.write.decide.staged_view import StagedView
-from engine.model.commands import Link, NameEntity, Principal, ReviseItem
+from engine.model.commands import Link, NameEntity, ReviseItem
 from engine.model.events import ItemRecorded, RelationRetired
 from engine.model.item_names import NameQuery, normalize_name
+from engine.model.principal import Principal
 from engine.model.state import ItemState
 from engine.text.corrections import has_phrase
 from engine.text.english import read_words

@@ -24,10 +24,11 @@ from engine.database.write.decide.fact_validity import (
 )
 from engine.database.write.decide.staged_view import StagedView
 from engine.database.write.decide.validation import Validator
-from engine.model.commands import Link, Principal, RememberFact, SupersedeItem
+from engine.model.commands import Link, RememberFact, SupersedeItem
 from engine.model.events import ItemRecorded, ItemRetired, RelationRecorded
 from engine.model.instruction_scope import SCOPED_PREDICATES, holds_elsewhere
 from engine.model.label_changes import is_label_change
+from engine.model.principal import Principal
 from engine.model.reference_resolution import ReferenceContext
 from engine.model.references import ItemReference
 from engine.model.state import ItemState

@@ -12,9 +12,10 @@ from engine.database.write.decide.declarations import check_built_in
 from engine.database.write.decide.items import check_reason, create_item
 from engine.database.write.decide.staged_view import StagedView
 from engine.database.write.decide.validation import Validator
-from engine.model.commands import AcceptGrant, AddItem, BlockSharer, CreateGrant, Principal, RevokeGrant, UnblockSharer
+from engine.model.commands import AcceptGrant, AddItem, BlockSharer, CreateGrant, RevokeGrant, UnblockSharer
 from engine.model.events import Event, ItemRecorded, ItemRetired
 from engine.model.grant import Grant, GrantResponse, read_grant, read_response
+from engine.model.principal import Principal
 from engine.model.reference_resolution import ReferenceContext
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError

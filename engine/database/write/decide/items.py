@@ -21,7 +21,6 @@ from engine.database.write.decide.staged_view import StagedView
 from engine.database.write.decide.tasks import inherited_relations
 from engine.database.write.decide.validation import Validator
 from engine.model.commands import (
-    CONSOLIDATION_ID,
     NO_END,
     AddItem,
     AddTask,
@@ -30,7 +29,6 @@ from engine.model.commands import (
     NameEntity,
     NewEntity,
     NewItem,
-    Principal,
     RetireItem,
     ReviseItem,
     SetGoal,
@@ -41,6 +39,7 @@ from engine.model.commands import (
 from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRecorded
 from engine.model.label_changes import is_label_change
 from engine.model.permissions import find_default_owner, find_types, may_name_owner
+from engine.model.principal import CONSOLIDATION_ID, Principal
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.references import ItemReference
 from engine.model.state import ItemState

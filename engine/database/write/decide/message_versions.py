@@ -8,9 +8,9 @@ from collections.abc import Mapping, Sequence
 from engine.database.write.decide.decision import DecisionView
 from engine.database.write.decide.dependents import follow_sources
 from engine.database.write.decide.staged_view import StagedView
-from engine.model.commands import Principal
 from engine.model.events import Event, ItemRecorded, ItemRetired
 from engine.model.item_names import NameQuery, message_name
+from engine.model.principal import Principal
 from engine.model.state import ItemState
 from memql.types.values import Value
 

@@ -17,7 +17,6 @@ from engine.database.write.decide.staged_view import StagedView
 from engine.database.write.decide.statements import DecideStep
 from engine.model.command_parsing import parse_command
 from engine.model.commands import (
-    CONSOLIDATION_ID,
     AcceptProposal,
     AddTask,
     Command,
@@ -25,7 +24,6 @@ from engine.model.commands import (
     Embedding,
     NameEntity,
     NewItem,
-    Principal,
     Propose,
     RecordEvents,
     RejectProposal,
@@ -42,6 +40,7 @@ from engine.model.commands import (
 )
 from engine.model.events import ItemRecorded, ItemRetired, RelationRetired
 from engine.model.pleas import PLEAS_ID, is_erasure_proposal
+from engine.model.principal import CONSOLIDATION_ID, Principal
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.references import FrozenModel, ItemReference
 from engine.model.state import ItemState

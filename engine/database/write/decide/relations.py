@@ -6,8 +6,9 @@ from engine.database.write.decide.cycles import check_cycle
 from engine.database.write.decide.decision import Decision, DecisionView, require_item
 from engine.database.write.decide.items import check_current, check_reason, find_editable_item, find_relation_kind
 from engine.database.write.decide.validation import Validator
-from engine.model.commands import Principal, Relate, RetireRelation, ReviseRelation
+from engine.model.commands import Relate, RetireRelation, ReviseRelation
 from engine.model.events import RelationRecorded, RelationRetired
+from engine.model.principal import Principal
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.references import ItemReference
 from engine.model.state import ItemState, RelationState

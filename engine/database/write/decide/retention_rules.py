@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 
 from engine.database.write.decide.validation import Validator
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from engine.runtime.refusals import RefusedError
 from memql.catalog.tenant_settings import MAX_DAYS
 from memql.compiler import compile_query

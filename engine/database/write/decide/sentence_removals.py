@@ -9,8 +9,9 @@ from engine.database.write.decide import items
 from engine.database.write.decide.decision import Decision, DecisionView, create_version, neighbours
 from engine.database.write.decide.dependents import find_quoted_event
 from engine.database.write.decide.staged_view import StagedView
-from engine.model.commands import Principal, RetireItem, ReviseItem, SentenceRemoval
+from engine.model.commands import RetireItem, ReviseItem, SentenceRemoval
 from engine.model.events import FOLLOWED_SOURCE, SAME_STATEMENT, Event, ItemRecorded, ItemRetired
+from engine.model.principal import Principal
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from engine.text.corrections import find_quoted_sentences, has_phrase, remove_sentences

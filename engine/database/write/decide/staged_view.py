@@ -5,11 +5,11 @@ from dataclasses import replace
 from typing import Literal
 
 from engine.database.write.decide.decision import Decision, DecisionView
-from engine.model.commands import Principal
 from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRecorded, RelationRetired, Vector
 from engine.model.grant import GrantResponse, find_response_roots
 from engine.model.item_names import NameQuery, item_names, normalize_name
 from engine.model.key_scopes import scoped_key
+from engine.model.principal import Principal
 from engine.model.record_format import Record
 from engine.model.state import NEVER, ItemState, RelationState, create_item_state
 from memql.catalog.kinds import STREAM_KINDS

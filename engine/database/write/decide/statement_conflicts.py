@@ -9,7 +9,6 @@ from collections.abc import Iterator, Sequence
 
 from engine.database.projections.columns.key_index import read_key
 from engine.database.write.decide.decision import DecisionView
-from engine.model.commands import Principal
 from engine.model.events import (
     ItemErased,
     ItemRecorded,
@@ -24,6 +23,7 @@ from engine.model.events import (
     TypesDeclared,
     VersionsErased,
 )
+from engine.model.principal import Principal
 from engine.model.record_format import Record
 from engine.model.state import ItemState, RelationState, create_item_state
 from engine.model.statement_reads import NodeLookup, NumberSet, StatementReads, Step, StepReads, pair_root

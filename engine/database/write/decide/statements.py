@@ -12,13 +12,13 @@ from engine.model.commands import (
     Curate,
     MeetEntity,
     NameEntity,
-    Principal,
     RetireItem,
     RetireRelation,
     ReviseItem,
     SupersedeItem,
 )
 from engine.model.events import StatementExecuted
+from engine.model.principal import Principal
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.state import ItemState
 from engine.model.write_budget import WriteBudget

@@ -10,11 +10,12 @@ from engine.database.write.decide.items import revise_item
 from engine.database.write.decide.message_versions import find_earlier_version, is_withdrawn, replace_versions
 from engine.database.write.decide.resent_messages import ResentMessages, mark_copies
 from engine.database.write.decide.validation import MAX_PROBLEMS, Validator
-from engine.model.commands import EventInput, OpenStream, Principal, RecordEvents, ReviseItem
+from engine.model.commands import EventInput, OpenStream, RecordEvents, ReviseItem
 from engine.model.events import ItemRecorded, StateFolded
 from engine.model.key_scopes import event_scope, item_scope
 from engine.model.messages import inherit_metadata
 from engine.model.pleas import OFF_RECORD_STATE
+from engine.model.principal import Principal
 from engine.model.record_format import SkippedEvent
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.references import ItemReference

@@ -10,8 +10,8 @@ from typing import Literal
 from engine.database.write.decide.cycles import check_cycle
 from engine.database.write.decide.decision import DecisionView, neighbours, with_step_number
 from engine.database.write.decide.staged_view import StagedView
-from engine.model.commands import Principal
 from engine.model.events import Event, ItemRecorded, RelationRecorded
+from engine.model.principal import Principal
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from memql.catalog.kinds import FINISHED_STATUSES, STATUSES, WORK_KINDS

@@ -5,8 +5,8 @@ from collections.abc import Set
 from engine.database.write.decide.decision import Decision, DecisionView
 from engine.database.write.decide.validation import Validator
 from engine.model.catalog_commands import ChangeTeam
-from engine.model.commands import Principal, is_principal_name
 from engine.model.events import MembersChanged
+from engine.model.principal import Principal, is_principal_name
 from engine.runtime.refusals import RefusedError
 from memql.catalog.access_rules import TEAM_NAME_RULE, is_team_name
 from memql.errors import forbidden

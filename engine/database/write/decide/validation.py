@@ -12,8 +12,9 @@ import numpy as np
 import orjson
 
 from engine.limits import Limits
-from engine.model.commands import Embedding, Principal, Values
+from engine.model.commands import Embedding, Values
 from engine.model.events import Vector
+from engine.model.principal import Principal
 from engine.runtime.refusals import RefusedError
 from memql.catalog.catalog import PROPERTY_NAME, Catalog
 from memql.catalog.kinds import ADDED_PROPERTIES, PAYLOAD_KINDS, RESERVED, Property

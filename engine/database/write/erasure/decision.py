@@ -14,7 +14,7 @@ from engine.database.write.erasure.plan import ErasurePlan, ReducedItem
 from engine.database.write.erasure.planner import plan_erasure
 from engine.database.write.erasure.selection import select_items
 from engine.database.write.erasure.stored_items import StoredItems
-from engine.model.commands import RETENTION_ID, CommandRequest, EraseItem, Principal
+from engine.model.commands import CommandRequest, EraseItem
 from engine.model.documents import read_document_details
 from engine.model.events import (
     Event,
@@ -27,6 +27,7 @@ from engine.model.events import (
     StateFolded,
     VersionsErased,
 )
+from engine.model.principal import RETENTION_ID, Principal
 from engine.model.retained_items import Retention
 from engine.model.tombstones import (
     CONTENT_STATE,

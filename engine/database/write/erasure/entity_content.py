@@ -14,7 +14,8 @@ from engine.database.projections.columns.version_columns import Mask
 from engine.database.write.erasure.origins import find_origins
 from engine.database.write.erasure.plan import ReducedItem
 from engine.database.write.erasure.stored_items import StoredItems, remaining_roots
-from engine.model.commands import CONSOLIDATION_ID, SupersedeItem
+from engine.model.commands import SupersedeItem
+from engine.model.principal import CONSOLIDATION_ID
 from engine.model.state import ItemState
 from engine.text.analyzer import compose, fold, whole_words_pattern
 from engine.text.gazetteer import external_key, fold_for_lookup, has_name

@@ -10,8 +10,9 @@ from engine.database.projections.columns.version_columns import Mask, Numbers, i
 from engine.database.write.erasure.plan import ReducedItem
 from engine.database.write.erasure.stored_items import StoredItems
 from engine.model.claims import APPLIED, OBJECT, SUBJECT, Claim, derive_values, has_property, is_claim, read_claim
-from engine.model.commands import CONSOLIDATION_ID, EraseItem, Principal
+from engine.model.commands import EraseItem
 from engine.model.permissions import find_types, may_delete
+from engine.model.principal import CONSOLIDATION_ID, Principal
 from engine.model.state import NEVER, ItemState
 from engine.model.tombstones import LEFT_STATE
 from memql.catalog.extraction_rules import find_audience

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from typing import Literal, NamedTuple, TypeAlias
 
 from engine.database.projections.columns.version_columns import Numbers
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from engine.model.retained_items import RetentionCause
 from engine.model.state import ItemState
 from memql.catalog.kinds import ANSWER_KIND

@@ -45,13 +45,14 @@ from engine.database.write.erasure.repetitions import (
 from engine.database.write.erasure.selection import ErasureSelection, select_items
 from engine.database.write.erasure.stored_items import StoredItems, remaining_roots
 from engine.database.write.erasure.user_traces import find_user_traces
-from engine.model.commands import RETENTION_ID, EraseItem, Principal, Undo
+from engine.model.commands import EraseItem, Undo
 from engine.model.events import ItemRecorded, RelationRecorded
 from engine.model.home_records import COPIER
 from engine.model.key_scopes import item_scope
 from engine.model.partitions import is_shared
 from engine.model.permissions import may_delete, may_erase
 from engine.model.pleas import read_erased_ids
+from engine.model.principal import RETENTION_ID, Principal
 from engine.model.references import DOMAINS
 from engine.model.retained_items import Retention
 from engine.model.state import NEVER, ItemState

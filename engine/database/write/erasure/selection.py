@@ -13,10 +13,11 @@ from engine.database.write.decide.access import ACCESS_DENIED
 from engine.database.write.erasure.earlier_nodes import find_earlier_nodes
 from engine.database.write.erasure.stored_items import StoredItems
 from engine.database.write.erasure.user_traces import find_created_for_organization
-from engine.model.commands import RETENTION_ID, EraseItem, Principal
+from engine.model.commands import EraseItem
 from engine.model.documents import is_section, read_body, read_document_details
 from engine.model.item_names import NameQuery
 from engine.model.permissions import may_erase
+from engine.model.principal import RETENTION_ID, Principal
 from engine.model.references import DOMAINS
 from engine.model.state import NEVER, ItemState
 from engine.runtime.refusals import RefusedError

@@ -7,7 +7,7 @@ import numpy as np
 
 from engine.memory.context.records.lookup import MAX_LISTED, Lookup, OwnNodes, RecordList
 from engine.memory.context.records.own_nodes import list_own_nodes, may_be_own, select_latest
-from engine.model.commands import ORGANIZATION_ID
+from engine.model.principal import ORGANIZATION_ID
 from memql.catalog.access_rules import AccessRule
 from memql.catalog.prompt_rules import NodeDisplay
 

@@ -25,7 +25,6 @@ from engine.model.claims import (
     is_member,
 )
 from engine.model.commands import (
-    CONSOLIDATION_ID,
     AddItem,
     Command,
     EraseItem,
@@ -35,6 +34,7 @@ from engine.model.commands import (
     ReviseItem,
     ReviseRelation,
 )
+from engine.model.principal import CONSOLIDATION_ID
 from engine.model.state import ItemState
 from engine.runtime.clock import Clock, create_uuid
 from memql.catalog.extraction_rules import AutomaticValues, ExtractedType

@@ -7,9 +7,9 @@ writes what differs, so a crash at any point is harmless.
 import numpy as np
 
 from engine.database.projections.columns.version_columns import Columns
-from engine.model.commands import CONSOLIDATION_ID
 from engine.model.document_commands import PutDocument, RemoveDocument
 from engine.model.events import ItemErased, ItemRecorded, ItemRetired, StateFolded
+from engine.model.principal import CONSOLIDATION_ID
 from engine.model.record_format import Record
 from memql.catalog.kinds import LINKED_STATE
 

@@ -8,7 +8,8 @@ from engine.database.journal.provenance import read_creations, read_endings
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import WORKER, StepContext
 from engine.memory.lifecycle.proposals.proposal_writer import check_result
-from engine.model.commands import CONSOLIDATION_ID, Command, Curate, Relate, RetireRelation, ReviseRelation, Values
+from engine.model.commands import Command, Curate, Relate, RetireRelation, ReviseRelation, Values
+from engine.model.principal import CONSOLIDATION_ID
 from engine.model.record_format import Receipt
 from engine.model.relation_runs import MIN_RUN_ROWS
 from engine.model.state import ItemState, RelationState

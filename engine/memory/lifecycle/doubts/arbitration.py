@@ -31,7 +31,8 @@ from engine.memory.llm.evidence import Evidence
 from engine.memory.llm.excerpts import Excerpt
 from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.memory.llm.reply_reader import clean_reason
-from engine.model.commands import CONSOLIDATION_ID, Command, FoldState, RetireItem, RetireRelation, SupersedeItem
+from engine.model.commands import Command, FoldState, RetireItem, RetireRelation, SupersedeItem
+from engine.model.principal import CONSOLIDATION_ID
 from engine.model.state import NEVER, ItemState, RelationState
 from engine.openai_api.failure import Failure
 from engine.runtime.refusals import RefusedError, unwrap

@@ -25,7 +25,6 @@ from engine.memory.llm.grounding import find_stems
 from engine.memory.profiles.sections import read_model_labels
 from engine.memory.reads.overrides import find_overrides, is_derived, is_untouched, still_tells_erased_fact
 from engine.model.commands import (
-    CONSOLIDATION_ID,
     IGNORED_REASON,
     MODEL_READING_REASON,
     REREAD_REASON,
@@ -40,6 +39,7 @@ from engine.model.commands import (
 )
 from engine.model.events import REPLACED_BY_STATEMENT
 from engine.model.item_names import normalize_name
+from engine.model.principal import CONSOLIDATION_ID
 from engine.model.state import NEVER, ItemState, RelationState
 from engine.text.annotation import ANNOTATION_PROPERTY, Annotation, Attribution, SentenceAnnotation, format_annotation
 from engine.text.fact_extractor import ExtractedFact

@@ -27,7 +27,7 @@ from engine.memory.llm.background import (
 )
 from engine.memory.llm.grounding import find_stems
 from engine.memory.reads.model_view import withhold_hidden
-from engine.model.commands import CONSOLIDATION_ID
+from engine.model.principal import CONSOLIDATION_ID
 from engine.model.state import NEVER, ItemState
 from engine.runtime.refusals import RefusedError
 from engine.text.event_text import read_content

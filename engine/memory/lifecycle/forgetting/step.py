@@ -22,10 +22,11 @@ from engine.memory.lifecycle.proposals.proposal_writer import find_proposal, wri
 from engine.memory.lifecycle.store_reads import read_when_ready
 from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.memory.tracking.turns import PhraseModel
-from engine.model.commands import Command, FoldState, Principal, Propose
+from engine.model.commands import Command, FoldState, Propose
 from engine.model.documents import is_section
 from engine.model.messages import is_transcript_only
 from engine.model.pleas import OFF_RECORD_STATE, PLEAS_ID, create_plea_key
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError, describe_for_log

@@ -13,7 +13,6 @@ from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.insights.groups import GroupKey, group_versions
 from engine.memory.reads.overrides import is_forgotten
 from engine.model.commands import (
-    CONSOLIDATION_ID,
     Command,
     Curate,
     DeriveInsight,
@@ -26,6 +25,7 @@ from engine.model.commands import (
 )
 from engine.model.key_scopes import item_scope
 from engine.model.label_changes import is_label_change
+from engine.model.principal import CONSOLIDATION_ID
 from engine.model.state import ItemState, RelationState
 from memql.types.values import instant
 

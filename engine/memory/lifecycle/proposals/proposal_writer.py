@@ -7,8 +7,9 @@ import structlog
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import GONE_SOURCE_CODES, WORKER, StepContext, is_temporary
-from engine.model.commands import AcceptProposal, Command, Principal, Propose, Values
+from engine.model.commands import AcceptProposal, Command, Propose, Values
 from engine.model.key_scopes import item_scope
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError, describe_for_log

@@ -17,7 +17,8 @@ from engine.database.read.answers import read_sources
 from engine.database.read.node_sources import find_displays
 from engine.database.read.read_view import ReadView
 from engine.model.answer_query import read_answer_query
-from engine.model.commands import FoldState, Principal, RecordUse, Relate, ReviseRelation, StateInput
+from engine.model.commands import FoldState, RecordUse, Relate, ReviseRelation, StateInput
+from engine.model.principal import Principal
 from engine.model.state import ItemState
 from memql.catalog.kinds import ANSWER_KIND, CITED_WITH, RETRIEVED_WITH
 

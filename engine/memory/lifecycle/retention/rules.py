@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.retention.templates import CAN_AGE
-from engine.model.commands import RETENTION_ID, Principal
+from engine.model.principal import RETENTION_ID, Principal
 from engine.model.state import ItemState
 from memql.catalog.kinds import RULE_KIND
 from memql.catalog.tenant_settings import TenantSettings

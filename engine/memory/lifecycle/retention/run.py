@@ -15,9 +15,10 @@ from engine.database.projections.columns.version_columns import Numbers
 from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.retention.rules import RetentionRule, rule_principal
 from engine.memory.lifecycle.retention.selection import RuleSelection, find_due_items, select_current_items
-from engine.model.commands import AddItem, Curate, EraseItem, Principal, RetireItem
+from engine.model.commands import AddItem, Curate, EraseItem, RetireItem
 from engine.model.events import Event, ItemRecorded, ItemRetired
 from engine.model.partitions import MisplacedWrite
+from engine.model.principal import Principal
 from engine.runtime.refusals import RefusedError, unwrap
 from memql.catalog.kinds import RULE_KIND
 from memql.errors import Reason, Refusal

@@ -27,8 +27,8 @@ from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.retention.rules import RetentionRule
-from engine.model.commands import RETENTION_ID
 from engine.model.events import ItemRetired
+from engine.model.principal import RETENTION_ID
 from engine.runtime.refusals import RefusedError, unwrap
 from engine.text.time_expressions import DAY
 from memql.catalog.kinds import ANSWER_KIND

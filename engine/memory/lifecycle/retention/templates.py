@@ -5,8 +5,8 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from engine.model.commands import CONSOLIDATION_ID
 from engine.model.documents import DOCUMENT_ROLE
+from engine.model.principal import CONSOLIDATION_ID
 from engine.model.tracked_items import METHOD
 from engine.runtime.refusals import RefusedError
 from memql.catalog.kinds import ANSWER_KIND, CALL_KIND

@@ -22,7 +22,7 @@ from engine.memory.lifecycle.retention.learning import (
     plan_links,
     plan_search_counts,
 )
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from engine.model.record_format import Record
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError, unwrap

@@ -9,8 +9,8 @@ from engine.database.projections.columns.version_columns import Columns
 from engine.memory.lifecycle.backlog import AwaitedEvents
 from engine.memory.lifecycle.insights.groups import GroupKey
 from engine.memory.lifecycle.tracking.progress import POSITION_STATE
-from engine.model.commands import CONSOLIDATION_ID
 from engine.model.events import ItemErased, ItemRecorded, ItemRetired
+from engine.model.principal import CONSOLIDATION_ID
 from engine.model.record_format import Record
 from engine.model.references import DOMAINS, Domain
 from engine.text.gazetteer import ORGANIZATION

@@ -18,8 +18,8 @@ from engine.database.read.read_view import ReadView
 from engine.database.read.tracked_items import SentenceLink
 from engine.memory.lifecycle.tracking.derived_item import DerivedItem, read_origin
 from engine.memory.reads.overrides import INHERITED, find_erasures, find_overrides
-from engine.model.commands import RETENTION_ID
 from engine.model.events import SAME_STATEMENT
+from engine.model.principal import RETENTION_ID
 from engine.model.state import ItemState
 from engine.model.tracked_items import read_sort
 from engine.text.corrections import differ_by_typos, join_words

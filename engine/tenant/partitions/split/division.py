@@ -19,9 +19,9 @@ from engine.database.write.copies.decision import COPIED_STATE
 from engine.database.write.recorded_vectors import VECTOR_POSITION
 from engine.memory.lifecycle.runs import ANNOTATED_STATE
 from engine.model import events as ev
-from engine.model.commands import CONSOLIDATION_ID
 from engine.model.home_records import COPIER
 from engine.model.partitions import FURTHER_SPLIT_COMMAND, SPLIT_COMMAND, Renumbering
+from engine.model.principal import CONSOLIDATION_ID
 from engine.model.record_format import Record
 from engine.runtime.clock import Clock
 from engine.tenant.partitions.journals import create_uid

@@ -9,7 +9,7 @@ from engine.database.journal.catalog_loader import load_catalog
 from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.provenance import read_creations
 from engine.database.write.decide.placement import find_partition_problems
-from engine.model.commands import CONSOLIDATION_ID
+from engine.model.principal import CONSOLIDATION_ID
 from engine.model.state import ItemState, RelationState
 from engine.tenant.partitions.split.places import (
     NOWHERE,
