@@ -10,7 +10,7 @@ import numpy as np
 
 from engine.embedding import minilm
 from engine.embedding.calibration import Vectors
-from engine.embedding.minilm import Precision, Tokenize
+from engine.embedding.minilm import MiniLM, Precision, Tokenize
 from engine.embedding.minilm_models import ENGLISH, TEST_SENTENCES, VOCABULARY
 from engine.embedding.minilm_onnx import Adapter
 from engine.runtime.cache_files import read_cache_file, write_cache_file
@@ -25,9 +25,12 @@ _MIN_TEST_COSINE = 0.97
 """Least mean cosine between the vectors of a token in 8 bits and in floats. Rounding alone leaves more than 0.99."""
 
 
-def open_reader(directory: Path, precision: Precision = "auto", weights: Path = WEIGHTS_FILE) -> Reader:
-    """Return the reader on the files of MiniLM in a directory."""
-    return Reader(partial(AdaptedMiniLM.load, directory, precision), weights)
+def open_reader(
+    directory: Path, precision: Precision = "auto", weights: Path = WEIGHTS_FILE, embedder: MiniLM | None = None
+) -> Reader:
+    """Return the reader on the files of MiniLM in a directory. With an `embedder` on the same files, these are checked
+    only once, and both have one tokenizer."""
+    return Reader(partial(AdaptedMiniLM.load, directory, precision, embedder=embedder), weights)
 
 
 class AdaptedMiniLM:
@@ -38,13 +41,21 @@ class AdaptedMiniLM:
 
     @classmethod
     def load(
-        cls, directory: Path, precision: Precision, arrays: Mapping[str, Vectors], digest: str
+        cls,
+        directory: Path,
+        precision: Precision,
+        arrays: Mapping[str, Vectors],
+        digest: str,
+        embedder: MiniLM | None = None,
     ) -> "AdaptedMiniLM | Refusal":
         """Return the model, or why the published files in this directory can't be used."""
-        if refusal := minilm.check_installation(directory):
+        has_same_files = embedder is not None and embedder.directory == directory and embedder.published == ENGLISH
+        shared_tokenize = embedder.load_tokenizer() if embedder and has_same_files else None
+        if shared_tokenize is None and (refusal := minilm.check_installation(directory)):
             return refusal
+
         try:
-            tokenize = minilm.load_tokenizer(directory / VOCABULARY)
+            tokenize = shared_tokenize or minilm.load_tokenizer(directory / VOCABULARY)
 
             def open_model(is_quantized: bool) -> "AdaptedMiniLM":
                 adapter = Adapter(arrays, digest)

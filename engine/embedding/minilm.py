@@ -112,6 +112,11 @@ class MiniLM:
         loaded = self._load()
         return loaded if isinstance(loaded, Refusal) else None
 
+    def load_tokenizer(self) -> Tokenize | None:
+        """Load the model, which checks all its files, and return its tokenizer; None if that fails."""
+        loaded = self._load()
+        return None if isinstance(loaded, Refusal) else loaded.tokenize_text
+
     def count_tokens(self, texts: Sequence[str]) -> Sequence[int]:
         loaded = self._load()
         if isinstance(loaded, Refusal):
@@ -151,12 +156,12 @@ class _LoadedModel:
         self.is_quantized = is_quantized
         self._threads = threads
         self._session = session
-        self._tokenize_text = tokenize
+        self.tokenize_text = tokenize
 
     def tokenize(self, texts: Sequence[str]) -> list[list[int]]:
         """Return the tokens of each text, with one that marks its start and one that marks its end."""
         # One by one: the threads of the tokenizer don't help here, and don't survive a fork.
-        return [self._tokenize_text(text) for text in texts]
+        return [self.tokenize_text(text) for text in texts]
 
     def embed(self, texts: Sequence[str]) -> Vectors | Refusal:
         tokens = [ids if len(ids) <= MAX_TOKENS else [*ids[: MAX_TOKENS - 1], ids[-1]] for ids in self.tokenize(texts)]

@@ -78,14 +78,17 @@ def create_local_embedder(settings: "Settings") -> "MiniLM":
     return MiniLM(config.minilm_directory, config.threads, precision=config.precision)
 
 
-def create_reader(settings: "Settings") -> "Reader | None":
+def create_reader(settings: "Settings", embedder: "Embedder | None") -> "Reader | None":
     """Create the reader of messages, beside whichever embedder. It needs the files of the English MiniLM."""
     from engine.embedding.adapted_minilm import open_reader
-    from engine.embedding.minilm import check_files
+    from engine.embedding.minilm import MiniLM, check_files
 
     config = settings.embedding
-    is_available = settings.embedder != "none" and check_files(config.minilm_directory) is None
-    return open_reader(config.minilm_directory, config.precision) if is_available else None
+    if settings.embedder == "none" or check_files(config.minilm_directory) is not None:
+        return None
+
+    local_embedder = embedder if isinstance(embedder, MiniLM) else None
+    return open_reader(config.minilm_directory, config.precision, embedder=local_embedder)
 
 
 def find_key(variable: str, base_url: str, environ: Mapping[str, str]) -> str:

@@ -381,7 +381,7 @@ def make_app_from_settings(
             consolidate=True,
             extractor=choose_fact_extractor(settings, clock, parser),
             parser=parser,
-            reader=create_reader(settings),
+            reader=create_reader(settings, embedder),
             mask_stored_secrets=settings.mask_stored_secrets,
             attachment_readers=create_attachment_readers(settings, clock),
             read_prompt_rules=read_prompt_rules,

@@ -22,7 +22,6 @@ from engine.model.documents import is_section
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant import Tenant
-from engine.text.markdown_words import strip_markdown
 from memql.catalog.captions import find_caption, shorten_line
 from memql.errors import Problem, Reason, Refusal, invalid, not_found
 from memql.types.plain_nodes import PLAIN_KIND
@@ -385,6 +384,8 @@ def item_label(view: ReadView, item: ItemState) -> str:
     caption = find_caption(view.catalog, item.kind, item.labels, item.properties)
     if not (caption.text and item.kind in ("Memory", "Event") and is_section(item)):
         return shorten_line(caption.text, _MAX_LABEL_LENGTH)
+
+    from engine.text.markdown_words import strip_markdown  # Its parser has 70 modules, which would delay every start.
 
     markdown = str(item.properties[caption.property_name])[:_MAX_MARKDOWN_LENGTH]
     headings, gap, body = markdown.partition("\n\n")
