@@ -15,6 +15,9 @@ _REASONS: Mapping[str, Reason] = {
 }
 """The error types of the GraphQL schema, with the reason for a refusal that each stands for."""
 
+PARTITION_REQUIRED = "PARTITION_REQUIRED"
+"""The code of the refusal of what covers only one journal, or uses its positions, without naming it."""
+
 ERROR_FIELDS = "__typename ... on Error { retryable problems { code message place hint } }"
 """The selection for a field that may return an error; `parse_refusal` reads it."""
 

@@ -90,7 +90,7 @@ async def _read_export(
 ) -> dict[str, Any]:
     """Pass each line of an export to `on_line`, and return the first. Exit if the export is refused."""
     from memql.errors import Refusal
-    from server.routing.routes import PARTITION_REQUIRED
+    from server.graphql_calls import PARTITION_REQUIRED
 
     header: dict[str, Any] = {}
     cursor, is_divided = None, False

@@ -12,6 +12,7 @@ from memql.errors import Problem
 from server.importers.archives import SIGNATURES, ArchiveReader
 from server.importers.documents.file_types import find_unsupported_format, recognize_document
 from server.importers.formats import FORMATS, TENANT_EXPORT, assume_format, recognize_format
+from server.importers.line_checks import check_line
 from server.importers.lines import (
     EventLine,
     Line,
@@ -22,7 +23,6 @@ from server.importers.lines import (
     RefusedLine,
     Skipped,
     add_time_zone,
-    check_line,
     create_limit_problem,
 )
 from server.importers.members import is_hidden, remove_common_folder, select_members

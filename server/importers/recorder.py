@@ -15,10 +15,9 @@ from typing import Any
 from engine.model import documents
 from engine.model.references import parse_reference
 from memql.errors import Problem, Reason, Refusal
-from server.graphql_calls import ERROR_FIELDS, GraphQLClient, parse_refusal, to_problem
+from server.graphql_calls import ERROR_FIELDS, PARTITION_REQUIRED, GraphQLClient, parse_refusal, to_problem
 from server.importers.lines import ITEM_TYPES, EventLine, ItemLine, Line, Location, RefusedLine, to_line_field
 from server.importers.stored_items import StoredItem, find_entity_additions, find_principal, find_stored_items
-from server.routing.routes import PARTITION_REQUIRED
 
 BATCH_EVENTS = 500
 """Events in one command: half of what a tenant accepts by default."""

@@ -15,9 +15,8 @@ from typing import Any
 from engine.model.item_names import normalize_name
 from memql.errors import Refusal
 from memql.types.values import parse_instant
-from server.graphql_calls import GraphQLClient
+from server.graphql_calls import PARTITION_REQUIRED, GraphQLClient
 from server.importers.lines import ITEM_TYPES, TIME_FIELDS, ItemLine
-from server.routing.routes import PARTITION_REQUIRED
 
 KEYS_PER_REQUEST = 200
 """External keys in one request: with the histories of their items, well within the cost that a request may have."""

@@ -12,8 +12,6 @@ from memql.errors import Refusal, invalid
 PARTITION_HEADER = "X-MemQL-Partition"
 """Names the journal that runs a request: `home`, the number of a partition, or `user:` and the ID of a user who lives
 there. The caller keeps its rights, and sees what that journal has. A tenant without partitions ignores it."""
-PARTITION_REQUIRED = "PARTITION_REQUIRED"
-"""The code of the refusal of what covers only one journal, or uses its positions, without naming it."""
 EACH = "each"
 """The value of that header with which `memql` returns the rows of every journal. It names none for other fields."""
 TYPED_FIELD = "partitions"

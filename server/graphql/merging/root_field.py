@@ -14,8 +14,9 @@ from memql.errors import Refusal, invalid
 from server.graphql.journal_calls.calls import JournalCalls, gather
 from server.graphql.merging.part_values import find_codec
 from server.graphql.merging.parts import encode_identity
+from server.graphql_calls import PARTITION_REQUIRED
 from server.routing.peers import decode_refusal
-from server.routing.routes import PARTITION_HEADER, PARTITION_REQUIRED, spans_partitions
+from server.routing.routes import PARTITION_HEADER, spans_partitions
 
 
 @dataclass(frozen=True, slots=True)

@@ -35,7 +35,7 @@ from server.graphql.merging.root_field import Answer, RootField, check_answers, 
 from server.graphql.merging.typed_reads import THIS, TypedReads, format_arrow
 from server.graphql.queries.arguments import read_options
 from server.graphql.types.errors import error_of
-from server.routing.routes import PARTITION_REQUIRED
+from server.graphql_calls import PARTITION_REQUIRED
 from server.typedefs.definitions import NodeType
 
 _OWN, _SHARED, _OF_ANOTHER = range(3)

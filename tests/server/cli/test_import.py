@@ -18,7 +18,8 @@ from engine.database.journal.directory_lock import DirectoryLock
 from engine.limits import Limits
 from server.cli.options import ExitCode
 from server.importers.jsonl import read_jsonl
-from server.importers.lines import EventLine, ItemLine, Line, RefusedLine, check_line
+from server.importers.line_checks import check_line
+from server.importers.lines import EventLine, ItemLine, Line, RefusedLine
 from server.importers.readers.chatgpt import read_chatgpt
 from server.importers.recorder import BATCH_EVENTS
 from tests.harness.clients.command_line import CommandLine, conversation, counts, memql, message, start_command
