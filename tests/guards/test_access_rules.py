@@ -331,7 +331,7 @@ def test_forgetting_a_message_takes_no_derived_node_that_its_writer_may_not_dele
 
 def test_table_has_every_mutation_tool_and_route(world):
     admin = world.callers["admin"]
-    fields = admin.ask('{ __type(name: "Mutation") { fields { name } } }')["fields"]
+    fields = admin.ask('{ __type(name: "Mutation") { fields(includeDeprecated: true) { name } } }')["fields"]
     response = admin.request("POST", "/mcp", {"jsonrpc": "2.0", "id": 1, "method": "tools/list"})
     tools = [definition["name"] for definition in json.loads(response.text)["result"]["tools"]]
     tools += [definition.name for definition in world.db.user("ann").tools()]

@@ -189,7 +189,7 @@ CREATE_RELATION = """
         a: link(input: {source: {id: $a}, target: {id: $b}, kind: "ABOUT"}) { ... on Receipt { ids } }
     }
 """
-ROOT_FIELDS = "{ __schema { queryType { fields { name } } mutationType { fields { name } } } }"
+ROOT_FIELDS = "{ __schema { queryType { fields { name } } mutationType { fields(includeDeprecated: true) { name } } } }"
 
 
 def create_data(url: str) -> list[str]:

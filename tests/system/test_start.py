@@ -6,7 +6,10 @@ import sys
 import pytest
 
 import memql
+from engine.embedding.adapted_minilm import open_reader
+from engine.embedding.minilm import MiniLM
 from memql.client.local_server import LOG_FILE, find_program
+from tests.harness.minilm_model import MODEL, needs_model
 from tests.harness.parser_model import needs_parser
 from tests.harness.repository import ROOT
 
@@ -59,6 +62,15 @@ def test_program_that_only_reads_never_imports_spacy(tmp_path):
         assert ann.search("peanuts")
         assert ann.facts()
     assert "spacy" not in log.read_text()
+
+
+@pytest.mark.slow
+@needs_model
+def test_reader_uses_the_tokenizer_of_the_embedder():
+    embedder = MiniLM(MODEL)
+    reader = open_reader(MODEL, embedder=embedder)
+    assert reader.load() is None
+    assert reader._load().encoder._tokenize is embedder.load_tokenizer()
 
 
 @pytest.mark.slow
