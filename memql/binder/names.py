@@ -55,8 +55,8 @@ def check_relation_kinds(context: BindingContext, kinds: ast.LabelExpression, *,
             )
 
 
-_MAX_LISTED_NAMES = 20
-"""Names that a hint lists at most."""
+_MAX_LISTED_NAMES = 24
+"""Names that a hint lists at most: a few more than there are built-in relation kinds."""
 
 
 def _list_types(context: BindingContext) -> str:
