@@ -11,7 +11,7 @@ from engine.database.projections.columns.adjacency import Adjacency
 from engine.database.projections.columns.grants import Grants
 from engine.database.projections.columns.rights import Rights
 from engine.database.projections.columns.statistics import StatisticsCollector
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
 from engine.database.read.read_options import LATEST, ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.database.read.search_counts import SearchCounts
@@ -21,7 +21,8 @@ from engine.database.write.decide.decision import Decision
 from engine.database.write.erasure.plan import ErasurePlan
 from engine.embedding.contract import Embedder
 from engine.limits import Limits
-from engine.model.commands import Command, EraseItem, Principal
+from engine.model.commands import Command, EraseItem
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt, Record
 from engine.model.state import ItemState
 from engine.model.write_budget import WriteBudget

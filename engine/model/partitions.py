@@ -3,7 +3,6 @@
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 
-from engine.model.commands import CONSOLIDATION_ID
 from engine.model.events import (
     DependentsFollowed,
     Event,
@@ -18,9 +17,10 @@ from engine.model.events import (
     VectorRecorded,
     VersionsErased,
 )
+from engine.model.principal import CONSOLIDATION_ID
 from engine.model.state import ItemState
 from memql.catalog.access_rules import is_team_owner
-from memql.catalog.catalog import RULE_KIND, RUN_KIND
+from memql.catalog.kinds import RULE_KIND, RUN_KIND
 from memql.catalog.partitions import Partition
 from memql.errors import Refusal
 

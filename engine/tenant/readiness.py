@@ -16,7 +16,8 @@ from cachetools import LRUCache
 from engine.database.journal.journal import Journal
 from engine.database.journal.record_log import NOT_OWNER
 from engine.database.projections.columns.grants import Grants
-from engine.database.projections.columns.visibility import Columns, visible_owners
+from engine.database.projections.columns.version_columns import Columns
+from engine.database.projections.columns.visibility import visible_owners
 from engine.database.projections.worker import ProjectionWorker
 from engine.database.read.read_options import ReadOptions
 from engine.limits import Limits
@@ -24,7 +25,8 @@ from engine.memory.lifecycle.backlog import AwaitedEvents
 from engine.memory.lifecycle.workers.filling_worker import FillingWorker
 from engine.memory.lifecycle.workers.mention_worker import MentionWorker
 from engine.memory.lifecycle.workers.worker import ConsolidationWorker, needs_consolidation
-from engine.model.commands import CONSOLIDATION_ID, Principal, RecordEvents
+from engine.model.commands import RecordEvents
+from engine.model.principal import CONSOLIDATION_ID, Principal
 from engine.model.record_format import Record
 from engine.runtime.cancellation import current_cancellation
 from engine.runtime.clock import Clock

@@ -4,7 +4,8 @@ from collections.abc import Collection, Iterable, Mapping
 
 from memql.binder.scope import BindingContext
 from memql.binder.type_checker import describe_type
-from memql.catalog.catalog import ADDED_STATE, ANSWER_KIND, CALL_KIND, STATE, Catalog, Property
+from memql.catalog.catalog import Catalog
+from memql.catalog.kinds import ADDED_STATE, ANSWER_KIND, CALL_KIND, STATE, Property
 from memql.errors import Span, suggest_name
 from memql.syntax import ast
 from memql.syntax.traversal import walk_syntax
@@ -30,7 +31,7 @@ def check_labels(context: BindingContext, labels: ast.LabelExpression, *, allows
     known_names = (*context.catalog.kinds, *sorted(context.catalog.labels.union(plain_labels)))
     for label in _labels_in(labels):
         if label.name not in known_names:
-            hint = _list_types(context) or _list_names(known_names, "declareKind, declareLabel")
+            hint = _list_types(context) or _list_names(known_names, "applyTypedefs, declareLabel")
             hint += "" if allows_plain else "; CREATE takes any label"
             context.add_unknown_name(
                 "Q101", f"label `{label.name}`", label.name, label.span, known_names, hint, allows_plain=allows_plain
@@ -54,8 +55,8 @@ def check_relation_kinds(context: BindingContext, kinds: ast.LabelExpression, *,
             )
 
 
-_MAX_LISTED_NAMES = 20
-"""Names that a hint lists at most."""
+_MAX_LISTED_NAMES = 24
+"""Names that a hint lists at most: a few more than there are built-in relation kinds."""
 
 
 def _list_types(context: BindingContext) -> str:

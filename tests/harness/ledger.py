@@ -10,11 +10,12 @@ from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import Journal
 from engine.database.journal.recovery import JournalDamage, open_journal
 from engine.database.projections.columns.adjacency import Adjacency
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
 from engine.database.write.committer import Committer
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import Command, CommandRequest, Principal
+from engine.model.commands import Command, CommandRequest
+from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.runtime.clock import Clock
 from memql.errors import Refusal

@@ -9,7 +9,8 @@ import pytest
 import memql
 from engine.memory.lifecycle.insights.groups import GroupKey, find_outdated_groups
 from engine.memory.lifecycle.insights.updater import InsightUpdater
-from engine.model.commands import Link, Principal, Remember
+from engine.model.commands import Link, Remember
+from engine.model.principal import Principal
 from engine.text.parsing.extractor import ParserFactExtractor
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.parser_model import load_parser, needs_parser
@@ -37,7 +38,7 @@ def trace_passes(tenant):
             frame, places = sys._getframe(), []
             while frame := frame.f_back:
                 path = frame.f_code.co_filename.removeprefix(f"{ROOT}/")
-                if path.startswith(("engine", "server")) and not path.endswith("visibility.py"):
+                if path.startswith(("engine", "server")) and not path.endswith(("version_columns.py", "visibility.py")):
                     places.append(f"{path}:{frame.f_lineno}")
             passes[" < ".join(places[:2])] += 1
         return value.view(np.ndarray)

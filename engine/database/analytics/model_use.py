@@ -8,10 +8,10 @@ import orjson
 from engine.database.analytics.activity import DatedItems
 from engine.database.analytics.periods import Period
 from engine.database.projections.columns.properties import INTEGER, STRING, PropertyColumn
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
 from engine.model.events import StateFolded
-from memql.catalog.catalog import FEEDBACK, RUN_KIND
+from memql.catalog.kinds import FEEDBACK, RUN_KIND
 
 _ANSWERS_PER_CHECK, _RECORDS_PER_CHECK = 1_000, 20_000
 """Read between two checks of the deadline."""

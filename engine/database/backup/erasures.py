@@ -12,12 +12,13 @@ from engine.database.journal.record_rows import RECORD_COLUMNS, unpack_record
 from engine.database.journal.recovery import JournalDamage, open_journal
 from engine.database.journal.salvage import JOURNAL_FILE, connect_read_only
 from engine.database.projections.columns.adjacency import Adjacency
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
 from engine.database.write.committer import Committer
 from engine.environment import Environment
 from engine.model.catalog_commands import ChangeTeam
-from engine.model.commands import CommandRequest, EraseItem, Principal
+from engine.model.commands import CommandRequest, EraseItem
 from engine.model.events import ItemErased, MembersChanged
+from engine.model.principal import Principal
 from engine.model.record_format import Record, decode_record
 from memql.errors import Refusal
 

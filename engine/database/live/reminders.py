@@ -12,15 +12,15 @@ from typing import NamedTuple
 import numpy as np
 
 from engine.database.live.delivery_queue import Cursor
-from engine.database.projections.columns.visibility import isin_codes
+from engine.database.projections.columns.version_columns import isin_codes
 from engine.database.query.queries import run
 from engine.database.read.read_options import ReadOptions
 from engine.database.tenant_interface import TenantInterface
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from engine.model.tracked_items import is_key_of_tracked_work
 from engine.runtime.refusals import unwrap
 from engine.text.time_expressions import DAY
-from memql.catalog.catalog import WORK_KINDS
+from memql.catalog.kinds import WORK_KINDS
 from memql.types.values import FOREVER, micros
 
 _QUERY = """

@@ -15,12 +15,12 @@ from typing import TypeAlias, TypeVar
 import numpy as np
 
 from engine.database.projections.columns.properties import ABSENT, LABELS, NOT_STORED
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.query.execution import QueryExecution
 from engine.database.read.draft_view import DraftView
 from engine.database.read.read_view import ReadView
 from engine.database.read.readable_types import find_readable_types
-from memql.catalog.catalog import Kind, RelationKind
+from memql.catalog.kinds import Kind, RelationKind
 from memql.types.plain_nodes import PLAIN_KIND, list_labels
 from memql.types.values import Value, type_of
 

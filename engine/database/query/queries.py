@@ -13,7 +13,7 @@ from typing import Any
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.query.batch import FIRST_BATCH_ROWS, MAX_BATCH_ROWS, Batch, Nodes, dense_ids_of
 from engine.database.query.columns.column_filters import COLUMN_PROPERTIES
 from engine.database.query.execution import QueryExecution
@@ -43,7 +43,7 @@ from engine.database.query.writes.transactions import TransactionRun, preview_tr
 from engine.database.read.read_options import LATEST, ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.database.tenant_interface import TenantInterface
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from engine.model.record_format import Record
 from engine.model.write_budget import WriteBudget
 from engine.runtime import tracing

@@ -13,7 +13,7 @@ from engine.database.journal.record_log import RecordLog
 from engine.database.journal.replication import apply_record
 from engine.database.projections.columns.adjacency import Adjacency
 from engine.database.projections.columns.rights import Rights
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
 from engine.database.read.version_cache import VersionCache
 from engine.database.write.copies.decision import decide_copy
 from engine.database.write.decide.access import is_restricted
@@ -31,7 +31,7 @@ from engine.database.write.undo import decide_undo
 from engine.database.write.uniqueness import GroupKeys, check_uniqueness
 from engine.limits import Limits
 from engine.model.catalog_commands import ChangeTeam, DeclareTypes
-from engine.model.commands import Command, CommandRequest, Curate, EraseItem, Link, Principal, RecordVectors, Undo
+from engine.model.commands import Command, CommandRequest, Curate, EraseItem, Link, RecordVectors, Undo
 from engine.model.events import (
     IndexDeclared,
     ItemRecorded,
@@ -45,6 +45,7 @@ from engine.model.events import (
 from engine.model.grant import GrantResponse, find_response_roots
 from engine.model.home_records import CopyRecord
 from engine.model.item_names import NameQuery
+from engine.model.principal import Principal
 from engine.model.record_format import (
     CALLS_VERSION,
     SEED_VERSION,
@@ -59,7 +60,8 @@ from engine.model.record_format import (
 from engine.model.state import NEVER, ItemState, RelationState
 from engine.runtime.clock import ULID_ENTROPY_BYTES, Clock, generate_id
 from engine.runtime.refusals import RefusedError
-from memql.catalog.catalog import STREAM_KINDS, Catalog
+from memql.catalog.catalog import Catalog
+from memql.catalog.kinds import STREAM_KINDS
 from memql.catalog.partitions import HOME
 from memql.errors import Problem, Reason, Refusal, conflict, invalid
 

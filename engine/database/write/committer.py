@@ -32,7 +32,7 @@ from engine.database.projections.columns.grouped_rows import DistinctValues
 from engine.database.projections.columns.key_index import KeyIndexes
 from engine.database.projections.columns.rights import Rights
 from engine.database.projections.columns.teams import Teams
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
 from engine.database.read.version_cache import VersionCache
 from engine.database.write.commit_group import CommitGroup, is_exclusive
 from engine.database.write.decide.decision import Decision
@@ -43,9 +43,10 @@ from engine.database.write.prepared_decision import FIRST_PROVISIONAL, OUTDATED,
 from engine.database.write.tracking_view import TrackingView
 from engine.database.write.uniqueness import CommittedKeys, GroupKeys
 from engine.environment import Environment
-from engine.model.commands import CONSOLIDATION_ID, CommandRequest
+from engine.model.commands import CommandRequest
 from engine.model.document_commands import DocumentCommand
 from engine.model.events import apply_declaration
+from engine.model.principal import CONSOLIDATION_ID
 from engine.model.record_format import Receipt, Record, decode_record
 from engine.model.state import ItemState
 from memql.catalog.catalog import Catalog

@@ -7,7 +7,7 @@ from itertools import groupby
 import numpy as np
 import structlog
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
 from engine.memory.lessons.attempts import Attempt, Fix, read_attempt
 from engine.memory.lessons.fixes import MAX_DISTANCE, describe_fix, find_fix, list_outcomes, uses_fix
@@ -25,7 +25,7 @@ from engine.runtime.priorities import current_turn
 from engine.runtime.refusals import RefusedError, describe_for_log
 from engine.runtime.turns import InTurns
 from engine.text.time_expressions import DAY
-from memql.catalog.catalog import CALL_KIND, LESSON_CATEGORY
+from memql.catalog.kinds import CALL_KIND, LESSON_CATEGORY
 from memql.errors import Reason
 from memql.types.values import FOREVER, instant
 

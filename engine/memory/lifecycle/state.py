@@ -9,17 +9,18 @@ from collections.abc import Sequence, Set
 import numpy as np
 
 from engine.database.journal.provenance import read_creations
-from engine.database.projections.columns.visibility import Numbers, Scope
+from engine.database.projections.columns.version_columns import Numbers
+from engine.database.projections.columns.visibility import Scope
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.backlog import Backlog, read_first_batch
 from engine.memory.lifecycle.deferred_sections import DeferredSections
-from engine.model.commands import CONSOLIDATION_ID
 from engine.model.messages import is_transcript_only
+from engine.model.principal import CONSOLIDATION_ID
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from engine.text.gazetteer import ORGANIZATION, Gazetteer
 from engine.text.link_index import LinkIndex
-from memql.catalog.catalog import RUN_KIND
+from memql.catalog.kinds import RUN_KIND
 from memql.types.values import FOREVER
 
 _MEMORY_BATCH = 64

@@ -9,14 +9,14 @@ from typing import NamedTuple
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
+from engine.database.projections.columns.version_columns import Mask, Numbers, isin_codes
 from engine.database.read.read_view import ReadView
 from engine.memory.reads.profile_items import read_pin
 from engine.model.documents import is_always_document
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState
 from memql.catalog.access_rules import is_team_owner
-from memql.catalog.catalog import PINNABLE_KINDS, PINNED
+from memql.catalog.kinds import PINNABLE_KINDS, PINNED
 
 _CACHE_KEY = "\1always"
 """No owner has this name, so no erasure discards the entry."""

@@ -10,7 +10,7 @@ from dataclasses import replace
 import numpy as np
 
 from engine.database.projections.columns.shared_access import unite
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.query.item_queries.typed_nodes import TypedNodes
 from engine.database.query.lazy_values import LazyGraph
 from engine.database.read.hidden_sentences import find_lost_sentences
@@ -23,7 +23,7 @@ from engine.text.corrections import has_phrase
 from engine.text.gazetteer import is_extracted
 from engine.text.noise_filter import Noise
 from engine.text.speakers import is_kept_out
-from memql.catalog.catalog import ANSWER_KIND, CALL_KIND, CLAIM_KIND
+from memql.catalog.kinds import ANSWER_KIND, CALL_KIND, CLAIM_KIND
 
 
 def withhold_hidden(view: ReadView) -> ReadView:

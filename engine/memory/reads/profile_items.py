@@ -6,7 +6,7 @@ from enum import IntFlag, auto
 import numpy as np
 from numpy.typing import NDArray
 
-from engine.database.projections.columns.visibility import Columns, Numbers
+from engine.database.projections.columns.version_columns import Columns, Numbers
 from engine.database.read.read_view import ReadView
 from engine.database.read.tracked_items import list_own_versions
 from engine.model.documents import is_section
@@ -16,7 +16,7 @@ from engine.model.tracked_items import quotes_event, read_sort
 from engine.text.gazetteer import ORGANIZATION
 from engine.text.labels.labels import Act
 from engine.text.speakers import is_from_person
-from memql.catalog.catalog import MODEL_LABELS, PINNABLE_KINDS, PINNED
+from memql.catalog.kinds import MODEL_LABELS, PINNABLE_KINDS, PINNED
 from memql.types.values import FOREVER
 
 STATEMENTS_STATE = "statements_since"

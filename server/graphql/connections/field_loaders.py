@@ -8,17 +8,17 @@ from typing import Any
 import numpy as np
 
 from engine.database.journal import provenance
-from engine.database.projections.columns.visibility import isin_codes
+from engine.database.projections.columns.version_columns import isin_codes
 from engine.database.read import authors
 from engine.database.read.activation import read_activation
 from engine.database.read.lookup import find_items
 from engine.database.read.restatements import find_restatements
 from engine.database.read.work_progress import compute_progress
 from engine.memory.forgetting.item_sentences import ItemSentences
-from engine.model.commands import CONSOLIDATION_ID
+from engine.model.principal import CONSOLIDATION_ID
 from engine.model.state import ItemState
 from memql.catalog.captions import Caption, find_caption
-from memql.catalog.catalog import REJECTION_REASONS, RUN_KIND
+from memql.catalog.kinds import REJECTION_REASONS, RUN_KIND
 from server.graphql.connections import answers, calls, grants, related
 from server.graphql.connections.doubts import load_doubts
 from server.graphql.connections.lineage import load_lineage

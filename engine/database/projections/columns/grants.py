@@ -17,9 +17,8 @@ from engine.database.projections.columns.adjacency import Adjacency
 from engine.database.projections.columns.dependent_answers import DependentAnswers
 from engine.database.projections.columns.grant_selection import GrantSelector
 from engine.database.projections.columns.shared_access import NO_SHARED_ACCESS, SharedAccess
-from engine.database.projections.columns.visibility import Columns, Numbers, isin_codes
+from engine.database.projections.columns.version_columns import Columns, Numbers, isin_codes
 from engine.limits import Limits
-from engine.model.commands import Principal
 from engine.model.events import (
     Event,
     ItemErased,
@@ -30,9 +29,11 @@ from engine.model.events import (
     RelationRetired,
 )
 from engine.model.grant import ORGANIZATION, Grant, GrantResponse, read_grant, read_response
+from engine.model.principal import Principal
 from engine.model.record_format import Record
 from memql.catalog.access_rules import is_team_owner
-from memql.catalog.catalog import ANSWER_KIND, ANSWERED_FROM, GRANT_KIND, RESPONSE_KIND, Catalog
+from memql.catalog.catalog import Catalog
+from memql.catalog.kinds import ANSWER_KIND, ANSWERED_FROM, GRANT_KIND, RESPONSE_KIND
 from memql.types.values import FOREVER
 
 _MAX_PRINCIPALS = 1_024

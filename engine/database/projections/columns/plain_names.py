@@ -16,14 +16,16 @@ from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import Journal
 from engine.database.projections.columns.adjacency import BLOCK_ROWS, Adjacency
 from engine.database.projections.columns.shapes import Shape, ShapeTable, ShapeUse
-from engine.database.projections.columns.visibility import Columns, Mask, Numbers, visible_owners
+from engine.database.projections.columns.version_columns import Columns, Mask, Numbers
+from engine.database.projections.columns.visibility import visible_owners
 from engine.limits import Limits
-from engine.model.commands import Principal
 from engine.model.events import RelationRecorded
+from engine.model.principal import Principal
 from engine.model.record_format import Record
 from engine.model.references import DOMAINS
 from engine.model.relation_runs import RelationRun, collapse_column
-from memql.catalog.catalog import LASTING, Catalog
+from memql.catalog.catalog import Catalog
+from memql.catalog.kinds import LASTING
 from memql.types.plain_nodes import PLAIN_KIND, PlainNames
 
 _Audience: TypeAlias = frozenset[str]

@@ -11,7 +11,7 @@ from functools import partial
 import numpy as np
 
 from engine.database.projections.columns.properties import ABSENT
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.query.answers.checks import check_form
 from engine.database.query.answers.rows import restrict_to_types, round_floats
 from engine.database.query.item_queries.typed_nodes import TypedNodes
@@ -23,7 +23,7 @@ from engine.database.read.read_view import ReadView
 from engine.model.answer_query import AnswerQuery, read_answer_query
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError, unwrap
-from memql.catalog.catalog import ANSWER_KIND, QUERY_PROPERTY
+from memql.catalog.kinds import ANSWER_KIND, QUERY_PROPERTY
 
 
 def list_query_answers(view: ReadView) -> list[ItemState]:

@@ -10,16 +10,17 @@ from engine.database.write.decide.items import find_editable_item, revise_item
 from engine.database.write.decide.streams import find_stream
 from engine.database.write.decide.validation import Validator
 from engine.model.answer_query import read_answer_query
-from engine.model.commands import GivenItem, Principal, RateAnswer, RecordAnswer, ReviseItem
+from engine.model.commands import GivenItem, RateAnswer, RecordAnswer, ReviseItem
 from engine.model.events import Event, ItemRecorded, RelationRecorded, RelationRetired
 from engine.model.grant import ORGANIZATION
+from engine.model.principal import Principal
 from engine.model.reference_resolution import ReferenceContext
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from engine.text.analyzer import STOP_WORDS, separate_words
 from engine.text.citations import find_citations, remove_unknown_citations
-from memql.catalog.catalog import ANSWER_KIND, ANSWERED_FROM, FEEDBACK, QUERY_PROPERTY
+from memql.catalog.kinds import ANSWER_KIND, ANSWERED_FROM, FEEDBACK, QUERY_PROPERTY
 from memql.errors import conflict, forbidden, invalid, not_found
 from memql.types.values import Value
 

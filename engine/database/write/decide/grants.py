@@ -12,14 +12,15 @@ from engine.database.write.decide.declarations import check_built_in
 from engine.database.write.decide.items import check_reason, create_item
 from engine.database.write.decide.staged_view import StagedView
 from engine.database.write.decide.validation import Validator
-from engine.model.commands import AcceptGrant, AddItem, BlockSharer, CreateGrant, Principal, RevokeGrant, UnblockSharer
+from engine.model.commands import AcceptGrant, AddItem, BlockSharer, CreateGrant, RevokeGrant, UnblockSharer
 from engine.model.events import Event, ItemRecorded, ItemRetired
 from engine.model.grant import Grant, GrantResponse, read_grant, read_response
+from engine.model.principal import Principal
 from engine.model.reference_resolution import ReferenceContext
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from memql.catalog.access_rules import is_team_owner
-from memql.catalog.catalog import GRANT_KIND, RESPONSE_KIND, SHAREABLE_KINDS
+from memql.catalog.kinds import GRANT_KIND, RESPONSE_KIND, SHAREABLE_KINDS
 from memql.errors import conflict, forbidden, invalid, not_found, over_limit
 from memql.types.values import FOREVER, Value
 

@@ -21,7 +21,6 @@ from engine.database.write.decide.staged_view import StagedView
 from engine.database.write.decide.tasks import inherited_relations
 from engine.database.write.decide.validation import Validator
 from engine.model.commands import (
-    CONSOLIDATION_ID,
     NO_END,
     AddItem,
     AddTask,
@@ -30,7 +29,6 @@ from engine.model.commands import (
     NameEntity,
     NewEntity,
     NewItem,
-    Principal,
     RetireItem,
     ReviseItem,
     SetGoal,
@@ -41,18 +39,19 @@ from engine.model.commands import (
 from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRecorded
 from engine.model.label_changes import is_label_change
 from engine.model.permissions import find_default_owner, find_types, may_name_owner
+from engine.model.principal import CONSOLIDATION_ID, Principal
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from memql.catalog.adoption import find_adopted_properties
-from memql.catalog.catalog import (
+from memql.catalog.catalog import NAME
+from memql.catalog.kinds import (
     ANSWER_KIND,
     CALL_KIND,
     COMMON_PROPERTIES,
     EPISODE_CATEGORIES,
     LESSON_CATEGORY,
-    NAME,
     PINNED,
     RULE_KIND,
     RUN_KIND,
@@ -128,7 +127,8 @@ def _create_item(view: DecisionView, command: NewItem, principal: Principal) -> 
     if is_plain := name == PLAIN_KIND:
         validator.check_plain_permission(principal)
     elif kind is None and not (view.catalog.open and NAME.match(name)):
-        hint = suggest_name(name, view.catalog.kinds) or "declare it with `declareKind`"
+        alternative = "for your own data, define a type with `applyTypedefs`, and write its nodes with the typed API"
+        hint = suggest_name(name, view.catalog.kinds) or alternative
         raise RefusedError(invalid("UNKNOWN_KIND", f"no kind `{name[:80]}`", "kind", hint))
     owner = _choose_owner(view, command, name, principal)
     declared_properties = _find_declarations(view, name, command.labels)

@@ -17,7 +17,6 @@ from engine.database.write.decide.staged_view import StagedView
 from engine.database.write.decide.statements import DecideStep
 from engine.model.command_parsing import parse_command
 from engine.model.commands import (
-    CONSOLIDATION_ID,
     AcceptProposal,
     AddTask,
     Command,
@@ -25,7 +24,6 @@ from engine.model.commands import (
     Embedding,
     NameEntity,
     NewItem,
-    Principal,
     Propose,
     RecordEvents,
     RejectProposal,
@@ -42,13 +40,14 @@ from engine.model.commands import (
 )
 from engine.model.events import ItemRecorded, ItemRetired, RelationRetired
 from engine.model.pleas import PLEAS_ID, is_erasure_proposal
+from engine.model.principal import CONSOLIDATION_ID, Principal
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.references import FrozenModel, ItemReference
 from engine.model.state import ItemState
 from engine.model.tracked_items import is_tracked
 from engine.runtime.refusals import RefusedError, unwrap
 from engine.text.analyzer import STOP_WORDS, separate_words
-from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
+from memql.catalog.kinds import POSSIBLY_OUTDATED_BY
 from memql.errors import conflict, invalid, suggest_name
 from memql.types.values import Value, to_json
 

@@ -10,11 +10,12 @@ from engine.database.write.decide.items import revise_item
 from engine.database.write.decide.message_versions import find_earlier_version, is_withdrawn, replace_versions
 from engine.database.write.decide.resent_messages import ResentMessages, mark_copies
 from engine.database.write.decide.validation import MAX_PROBLEMS, Validator
-from engine.model.commands import EventInput, OpenStream, Principal, RecordEvents, ReviseItem
+from engine.model.commands import EventInput, OpenStream, RecordEvents, ReviseItem
 from engine.model.events import ItemRecorded, StateFolded
 from engine.model.key_scopes import event_scope, item_scope
 from engine.model.messages import inherit_metadata
 from engine.model.pleas import OFF_RECORD_STATE
+from engine.model.principal import Principal
 from engine.model.record_format import SkippedEvent
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.references import ItemReference
@@ -22,7 +23,7 @@ from engine.model.state import ItemState
 from engine.model.time_zones import TIME_ZONE_KEY, offset_in, read_zone
 from engine.model.tombstones import FICTIONAL_STATE, KEPT_OUT_STATE, digest_stream_key
 from engine.runtime.refusals import RefusedError
-from memql.catalog.catalog import FICTION, FICTION_STATE
+from memql.catalog.kinds import FICTION, FICTION_STATE
 from memql.errors import Problem, Refusal, conflict, invalid, not_found
 from memql.text.cleaning import clean_json, clean_message, clean_text
 from memql.types.values import FOREVER, Value

@@ -11,13 +11,13 @@ from typing import NamedTuple
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.write.erasure.plan import ReducedItem
 from engine.database.write.erasure.stored_items import ACCEPTANCE_COMMAND, STATEMENT_COMMAND, StoredItems
 from engine.model.commands import ReviseItem
 from engine.model.events import ItemRecorded
 from engine.model.state import ItemState
-from memql.catalog.catalog import WORK_KINDS
+from memql.catalog.kinds import WORK_KINDS
 from memql.types.values import Value, iso, micros, parse_instant
 
 

@@ -6,12 +6,12 @@ from typing import TypeAlias
 import numpy as np
 
 from engine.database.projections.columns.dependent_answers import is_unused
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.write.erasure.plan import ReducedItem
 from engine.database.write.erasure.stored_items import StoredItems
 from engine.model.answer_query import MAX_LINKED_NODES, AnswerQuery, read_answer_query
 from engine.model.state import ItemState, RelationState
-from memql.catalog.catalog import ANSWER_KIND, ANSWERED_FROM
+from memql.catalog.kinds import ANSWER_KIND, ANSWERED_FROM
 from memql.types.comparison import as_text
 from memql.types.values import Value
 

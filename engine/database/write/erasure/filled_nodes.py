@@ -6,16 +6,17 @@ from itertools import takewhile
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
+from engine.database.projections.columns.version_columns import Mask, Numbers, isin_codes
 from engine.database.write.erasure.plan import ReducedItem
 from engine.database.write.erasure.stored_items import StoredItems
 from engine.model.claims import APPLIED, OBJECT, SUBJECT, Claim, derive_values, has_property, is_claim, read_claim
-from engine.model.commands import CONSOLIDATION_ID, EraseItem, Principal
+from engine.model.commands import EraseItem
 from engine.model.permissions import find_types, may_delete
+from engine.model.principal import CONSOLIDATION_ID, Principal
 from engine.model.state import NEVER, ItemState
 from engine.model.tombstones import LEFT_STATE
-from memql.catalog.catalog import CLAIM_KIND
 from memql.catalog.extraction_rules import find_audience
+from memql.catalog.kinds import CLAIM_KIND
 from memql.types.comparison import as_text
 from memql.types.values import Value
 

@@ -4,11 +4,11 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Literal, NamedTuple, TypeAlias
 
-from engine.database.projections.columns.visibility import Numbers
-from engine.model.commands import Principal
+from engine.database.projections.columns.version_columns import Numbers
+from engine.model.principal import Principal
 from engine.model.retained_items import RetentionCause
 from engine.model.state import ItemState
-from memql.catalog.catalog import ANSWER_KIND
+from memql.catalog.kinds import ANSWER_KIND
 from memql.types.values import Value
 
 ErasureCause: TypeAlias = Literal["selected", "in_stream", "derived", "unnamed"]

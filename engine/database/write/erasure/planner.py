@@ -14,7 +14,7 @@ from functools import partial
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
+from engine.database.projections.columns.version_columns import Mask, Numbers, isin_codes
 from engine.database.write.decide.dependents import is_quotation, restates_event
 from engine.database.write.erasure.accepted_changes import (
     AcceptedChange,
@@ -45,19 +45,20 @@ from engine.database.write.erasure.repetitions import (
 from engine.database.write.erasure.selection import ErasureSelection, select_items
 from engine.database.write.erasure.stored_items import StoredItems, remaining_roots
 from engine.database.write.erasure.user_traces import find_user_traces
-from engine.model.commands import RETENTION_ID, EraseItem, Principal, Undo
+from engine.model.commands import EraseItem, Undo
 from engine.model.events import ItemRecorded, RelationRecorded
 from engine.model.home_records import COPIER
 from engine.model.key_scopes import item_scope
 from engine.model.partitions import is_shared
 from engine.model.permissions import may_delete, may_erase
 from engine.model.pleas import read_erased_ids
+from engine.model.principal import RETENTION_ID, Principal
 from engine.model.references import DOMAINS
 from engine.model.retained_items import Retention
 from engine.model.state import NEVER, ItemState
 from engine.model.tracked_items import is_tracked
 from engine.text.gazetteer import external_key, is_extracted
-from memql.catalog.catalog import LASTING
+from memql.catalog.kinds import LASTING
 
 
 def plan_erasure(

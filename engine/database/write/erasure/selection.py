@@ -7,15 +7,17 @@ from functools import cached_property
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
+from engine.database.projections.columns.version_columns import Mask, Numbers, isin_codes
+from engine.database.projections.columns.visibility import create_scope
 from engine.database.write.decide.access import ACCESS_DENIED
 from engine.database.write.erasure.earlier_nodes import find_earlier_nodes
 from engine.database.write.erasure.stored_items import StoredItems
 from engine.database.write.erasure.user_traces import find_created_for_organization
-from engine.model.commands import RETENTION_ID, EraseItem, Principal
+from engine.model.commands import EraseItem
 from engine.model.documents import is_section, read_body, read_document_details
 from engine.model.item_names import NameQuery
 from engine.model.permissions import may_erase
+from engine.model.principal import RETENTION_ID, Principal
 from engine.model.references import DOMAINS
 from engine.model.state import NEVER, ItemState
 from engine.runtime.refusals import RefusedError
@@ -70,7 +72,7 @@ def select_items(data: StoredItems, command: EraseItem, principal: Principal) ->
             earlier_lives = _EarlierLives(data).find(named_items)
         roots = np.array([*(item.root for item in named_items), *earlier_lives], np.int64)
     else:
-        scope = data.columns.scope(data.columns.position, principal, None)
+        scope = create_scope(data.columns, data.columns.position, principal, None)
         roots = data.columns.remove_copies(_matching_roots(data, command))
         roots = roots[scope.last_known_versions(roots) > 0]
     events = data.stream_events(roots[data.are_of_kind(roots, "Stream")].tolist())

@@ -5,15 +5,15 @@ from dataclasses import dataclass, field, fields
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.read.node_names import NameTable
 from engine.memory.lifecycle.claims.named_nodes import NodeLookup
 from engine.memory.lifecycle.claims.node_relations import Side
 from engine.memory.llm.claims.things import create_name_key
 from engine.memory.reads.stored_claims import StoredClaims
 from engine.model.claims import OBJECT, SUBJECT
-from memql.catalog.catalog import CLAIM_KIND
 from memql.catalog.extraction_rules import find_audience
+from memql.catalog.kinds import CLAIM_KIND
 
 _ROWS_PER_READ = 2_000
 

@@ -9,7 +9,7 @@ from itertools import chain, islice
 import numpy as np
 
 from engine.database.projections.columns.adjacency import Direction
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.claims.named_nodes import NodeLookup, exists, load_names
 from engine.memory.llm.claims.passages import Passage
@@ -24,8 +24,8 @@ from engine.model.state import ItemState
 from engine.text.analyzer import STOP_WORDS
 from engine.text.names.places import NamingText
 from engine.text.names.usage import is_frequent
-from memql.catalog.catalog import CLAIM_KIND
 from memql.catalog.extraction_rules import ORGANIZATION, ExtractedType, find_audience
+from memql.catalog.kinds import CLAIM_KIND
 from memql.types.values import Value
 
 _MAX_NODES = 60

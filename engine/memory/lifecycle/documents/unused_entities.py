@@ -7,14 +7,14 @@ from collections.abc import Iterator
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.documents.relations import select_derived
 from engine.memory.reads.overrides import is_untouched
 from engine.model.commands import NO_END, ReviseItem
 from engine.model.documents import is_section
 from engine.model.state import ItemState
-from memql.catalog.catalog import ANSWERED_FROM, CITED_WITH, RETRIEVED_WITH
+from memql.catalog.kinds import ANSWERED_FROM, CITED_WITH, RETRIEVED_WITH
 from memql.types.values import FOREVER, instant
 
 _NAMING_RELATIONS = ("MENTIONS", "ABOUT", "SUBJECT", "OBJECT")

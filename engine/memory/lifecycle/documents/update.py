@@ -4,7 +4,7 @@ from collections.abc import Iterable, Sequence
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.documents import read_sections
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import Batch, StepContext, write_state
@@ -19,7 +19,7 @@ from engine.model.documents import is_section
 from engine.model.references import DOMAINS
 from engine.runtime.turns import InTurns, finish
 from engine.text.gazetteer import ORGANIZATION
-from memql.catalog.catalog import LINKED_STATE
+from memql.catalog.kinds import LINKED_STATE
 
 _DOCUMENTS_PER_TURN = 16
 

@@ -9,7 +9,7 @@ from typing import TypeVar
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.projections.vectors.nearest import UnitVectors
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.facts.model_entries import read_known_amounts, read_known_plans
@@ -27,7 +27,7 @@ from engine.memory.llm.background import (
 )
 from engine.memory.llm.grounding import find_stems
 from engine.memory.reads.model_view import withhold_hidden
-from engine.model.commands import CONSOLIDATION_ID
+from engine.model.principal import CONSOLIDATION_ID
 from engine.model.state import NEVER, ItemState
 from engine.runtime.refusals import RefusedError
 from engine.text.event_text import read_content

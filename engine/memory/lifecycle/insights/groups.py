@@ -8,7 +8,8 @@ from datetime import datetime
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Scope
+from engine.database.projections.columns.version_columns import Mask
+from engine.database.projections.columns.visibility import Scope
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.themes.memory_graph import Numbers, Vectors
 from engine.memory.lifecycle.themes.theme import GroupMemory, MemoryGroup
@@ -18,7 +19,7 @@ from engine.model.references import DOMAINS, Domain
 from engine.model.state import ItemState
 from engine.text.roles import read_role
 from engine.text.time_expressions import DAY
-from memql.catalog.catalog import WORK_KINDS
+from memql.catalog.kinds import WORK_KINDS
 from memql.text.cleaning import clean_message
 from memql.types.values import FOREVER, micros
 

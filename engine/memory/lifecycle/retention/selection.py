@@ -17,7 +17,7 @@ from typing import Any
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.query.batch import Nodes
 from engine.database.query.execution import QueryExecution
 from engine.database.query.plan_runner import run_operator
@@ -27,11 +27,11 @@ from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.retention.rules import RetentionRule
-from engine.model.commands import RETENTION_ID
 from engine.model.events import ItemRetired
+from engine.model.principal import RETENTION_ID
 from engine.runtime.refusals import RefusedError, unwrap
 from engine.text.time_expressions import DAY
-from memql.catalog.catalog import ANSWER_KIND
+from memql.catalog.kinds import ANSWER_KIND
 from memql.compiler import CompiledQuery
 from memql.errors import Reason, Refusal
 from memql.ir import Variable

@@ -22,12 +22,12 @@ from engine.memory.lifecycle.retention.learning import (
     plan_links,
     plan_search_counts,
 )
-from engine.model.commands import Principal
+from engine.model.principal import Principal
 from engine.model.record_format import Record
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError, unwrap
 from engine.runtime.worker import Worker
-from memql.catalog.catalog import ANSWER_KIND
+from memql.catalog.kinds import ANSWER_KIND
 
 log = structlog.get_logger(__name__)
 

@@ -5,16 +5,16 @@ from collections.abc import Iterable, Sequence, Set
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.columns.version_columns import Columns
 from engine.memory.lifecycle.backlog import AwaitedEvents
 from engine.memory.lifecycle.insights.groups import GroupKey
 from engine.memory.lifecycle.tracking.progress import POSITION_STATE
-from engine.model.commands import CONSOLIDATION_ID
 from engine.model.events import ItemErased, ItemRecorded, ItemRetired
+from engine.model.principal import CONSOLIDATION_ID
 from engine.model.record_format import Record
 from engine.model.references import DOMAINS, Domain
 from engine.text.gazetteer import ORGANIZATION
-from memql.catalog.catalog import READING_KIND
+from memql.catalog.kinds import READING_KIND
 from memql.types.plain_nodes import PLAIN_KIND
 
 _ITEM_CHANGES = (ItemRecorded, ItemRetired, ItemErased)

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.edited_messages import sort_memories
 from engine.database.read.read_view import ReadView
 from engine.database.read.tracked_items import find_linked_memories
@@ -19,7 +19,7 @@ from engine.model.commands import StateInput
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState
 from engine.model.tracked_items import TRACKED_KINDS, is_tracked, read_sort
-from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
+from memql.catalog.kinds import POSSIBLY_OUTDATED_BY
 from memql.types.values import FOREVER
 
 POSITION_STATE = "tracked_position"

@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.node_names import NameTable
 from engine.database.read.read_options import ANY_TIME, ReadOptions
 from engine.database.read.read_view import ReadView
@@ -28,7 +28,7 @@ from engine.model.record_format import Record
 from engine.runtime.priorities import Priority
 from engine.runtime.refusals import RefusedError
 from engine.runtime.worker import RetryingWorker, WorkerPhase, WorkerStatus
-from memql.catalog.catalog import MENTION_STATE
+from memql.catalog.kinds import MENTION_STATE
 from memql.catalog.type_constraints import NameProperty
 from memql.errors import Refusal
 

@@ -14,7 +14,7 @@ import orjson
 import structlog
 
 from engine.database.projections.columns.properties import LABELS, STRING_LIST
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.projections.vectors.projection import SENTENCES
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
@@ -36,7 +36,7 @@ from engine.text.annotation import read_annotation
 from engine.text.model_inputs import find_embedded_sentences
 from engine.text.outline import is_outlined
 from engine.text.speakers import is_from_person
-from memql.catalog.catalog import CALL_KIND, RUN_KIND
+from memql.catalog.kinds import CALL_KIND, RUN_KIND
 from memql.errors import Refusal
 from memql.types.plain_nodes import PLAIN_KIND
 
