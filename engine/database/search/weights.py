@@ -53,7 +53,7 @@ SECTION_SEARCH_WEIGHTS = {
     "neighbour": 0.3,  # Among many pages, a run of fair matches would hide the one line that answers.
     "stream": 0.4,
     "stream of a list": 0.4,
-    "whole section": 0.5,  # Its share of the words, in all of its passages and in the names of its folders.
+    "whole section": 0.25,  # Its share of the words, in all of its passages and in the names of its folders.
 }
 """What differs when a context searches the sections of documents."""
 
