@@ -173,6 +173,7 @@ class User(Queries):
         expected: str | Sequence[str | Mapping[str, str]] = (),
         arbitrate: bool = False,
         conversation: str | None = None,
+        min_relevance: float | None = None,
     ) -> Context:
         """Return what a language model should know to answer: what always holds for the user, and the sentences that
         matter, with what was said later. The text has at most `max_tokens`, and an empty `question` gives their rules
@@ -181,12 +182,13 @@ class User(Queries):
         >>> prompt = f"What you know:\\n{ann.context('What should I cook?', max_tokens=500)}"
 
         The `profile` comes first and ignores the filter `where`; turn it off if a prompt must have nothing from outside
-        the filter. `weights` and `arbitrate` are those of `search`. Record what the model makes of it with `answered`.
+        the filter. `weights`, `arbitrate` and `min_relevance` are those of `search`. Record what the model makes of it
+        with `answered`.
 
         "Last week" is counted from `now`: at its offset, or if that is UTC, in the user's time zone. `recent_turns`,
         texts or messages, complete a question such as "and for him?". With `explain`, `context.lines` says why each
         line is there. `context.expected` has the `step` that left out each `expected` item, and `advice` on getting it:
-        pass IDs, or references such as `{"key": "tea/1"}`, `{"kind": "Order", "key": "1001"}` for a typed node, and
+        pass IDs, or references such as `{"key": "seat"}`, `{"kind": "Order", "key": "1001"}` for a typed node, and
         `{"key": "policy#Returns"}` for a section of a document.
 
         `conversation` is the key of the question's conversation: without `recent_turns`, its last messages count in
@@ -194,7 +196,11 @@ class User(Queries):
         """
         question = read_question(question, self._connection.state.warn_once)
         fields = without_none(
-            text=question, where=to_filter(where) if where else None, weights=weights, arbitrate=arbitrate or None
+            text=question,
+            where=to_filter(where) if where else None,
+            weights=weights,
+            arbitrate=arbitrate or None,
+            minRelevance=min_relevance,
         )
         variables = {"input": fields, "maxTokens": max_tokens, "profile": profile}
         items = [expected] if isinstance(expected, str) else expected

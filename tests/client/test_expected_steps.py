@@ -178,6 +178,7 @@ def test_section_behind_the_gate(memql_db, ann):
 
     assert "`minRelevance: 0`" in advice
     assert is_shown(ann, UNRELATED, RETURNS, minRelevance=0)
+    assert ann.context(UNRELATED, expected=[RETURNS], min_relevance=0).expected[0].label
 
     assert "`always=True`" in advice
     memql_db.put_document("policy", POLICY, domain="organization", always=True)

@@ -4,7 +4,7 @@ import { isObject } from "./variables.js";
 
 export const ADD_OPTIONS = ["metadata", "expires", "consolidate"];
 export const ASK_OPTIONS = ["maxTokens", "where", "profile", "weights", "recentTurns"];
-const CONTEXT_OPTIONS = [...ASK_OPTIONS, "now", "explain", "expected", "arbitrate"];
+const CONTEXT_OPTIONS = [...ASK_OPTIONS, "now", "explain", "expected", "arbitrate", "minRelevance"];
 /** One object may have the options of both `context` and `add`, as that of the middleware does. */
 export const TURN_OPTIONS = [...CONTEXT_OPTIONS, "conversation", ...ADD_OPTIONS];
 export const ANSWER_OPTIONS = ["conversation", "author", "model", "inputTokens", "outputTokens", "metadata"];

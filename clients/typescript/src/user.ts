@@ -78,11 +78,13 @@ export interface ContextOptions {
   readonly recentTurns?: Messages | undefined;
   /** Whether the server's language model leaves out what others replace or repeat. `notices` say what, or that it failed. */
   readonly arbitrate?: boolean | undefined;
+  /** From 0 to 1. With 0, the text has the best matches even if they have little to do with the question. */
+  readonly minRelevance?: number | undefined;
   /** Whether to load `lines`, which say why each is there. */
   readonly explain?: boolean | undefined;
   /**
    * Items for which `expected` has the step that left them out, and advice on getting them: IDs, or references such as
-   * `{ key: "tea/1" }`, `{ kind: "Order", key: "1001" }` for a typed node, and `{ key: "policy#Returns" }` for a section.
+   * `{ key: "seat" }`, `{ kind: "Order", key: "1001" }` for a typed node, and `{ key: "policy#Returns" }` for a section.
    */
   readonly expected?:
     | readonly (Reference | { readonly key: string; readonly kind?: string; readonly owner?: string })[]
@@ -244,8 +246,8 @@ export class User extends Queries {
   async context(question: Question, options: ContextOptions = {}): Promise<Context> {
     this.connection.checkOptions("context", options, TURN_OPTIONS);
     question = readQuestion(question, this.connection);
-    const { maxTokens = 1000, where, profile = true, weights, arbitrate } = options;
-    const input = { text: question, where: where && toFilter(where), weights, arbitrate };
+    const { maxTokens = 1000, where, profile = true, weights, arbitrate, minRelevance } = options;
+    const input = { text: question, where: where && toFilter(where), weights, arbitrate, minRelevance };
     const read = (conversation?: { key: string }) =>
       this.readContext(input.text, { input: { ...input, conversation }, maxTokens, profile }, options);
     const key = options.conversation;

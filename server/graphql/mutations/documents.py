@@ -4,7 +4,6 @@ import base64
 import io
 from collections.abc import Sequence
 from contextlib import nullcontext
-from contextlib import nullcontext
 from dataclasses import dataclass, replace
 from pathlib import PurePosixPath
 from typing import Annotated, Any, Union
