@@ -111,7 +111,9 @@ class ConnectionOptions(DataOptions):
     ] = None
     acting_for: Annotated[
         str | None,
-        _shared_option("--as", metavar="NAME", help="Act for this user, with no other rights. Default: yourself."),
+        _shared_option(
+            "--as", metavar="NAME", help="Act for this user, and see only what they see. Default: yourself."
+        ),
     ] = None
     partition: Annotated[
         str | None,

@@ -118,7 +118,7 @@ async def assert_finds_goats(client: Client) -> None:
 
 
 async def test_settings_of_mcp(shell: Shell, db: memql.client.Database) -> None:
-    local, remote = (json.loads(text)["mcpServers"]["memql"] for text in read_examples("guides/mcp.md"))
+    local, remote = (json.loads(text)["mcpServers"]["memql"] for text in read_examples("guides/mcp.md")[:2])
     shell.run("memql tenants create demo")
     key = shell.run("memql keys create model --principal local --tenant demo").strip()
     with memql.open(shell.data, tenant="demo") as demo:

@@ -265,7 +265,10 @@ class _AccessChecker:
 
         # What a member changes for the organization may have consequences for hidden items, as in a merge.
         if principal.is_end_user:
-            effect = f"writes to the organization ({item.kind})" if is_known else "changes an item that you may not see"
+            written = subject or item.kind
+            effect = f"writes to the organization ({written})" if is_known else "changes an item that you may not see"
+            if is_known and subject and hint == _OWN_ITEMS_HINT:
+                hint = "let users call a mutation with `writeAs: STAFF`, or give the type a rule with `@access`"
             message = f"the role `user` writes only private items of its own, and this {effect}"
             raise RefusedError(forbidden("NOT_YOURS", message, "", hint))
 
