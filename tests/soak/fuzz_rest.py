@@ -74,7 +74,8 @@ def create_valid_fields(path: str) -> dict[str, object]:
         "answers": {"text": "Tea [1]", "given_items": [{"id": item_id, "version": 1, "label": "1"}]},
         "memories": {"text": "Likes tea"}, "forget": {"id": item_id}, "erase": {}, "query": {"query": "RETURN 1 AS n"},
         "documents": {"key": "notes", "text": "Tea is hot."}, "pin": {"id": item_id}, "unpin": {"id": item_id},
-        "update": {"id": item_id, "text": "Green tea"},
+        "update": {"id": item_id, "text": "Green tea"}, "recap": {"conversation": "default"},
+        "lessons": {"tool": "bash", "arguments": {"command": "brew tea"}, "result": "bash: brew: command not found"},
     }[path.removeprefix("/api/")]  # fmt: skip
 
 
