@@ -66,7 +66,7 @@ def test_values_lead_to_their_sentences(page: Page, example_server: ServerProces
     page.get_by_role("button", name="Remove the link").click()
     expect(main).to_contain_text("Remove the link Halden based in Oslo")
     expect(main.locator("blockquote")).to_contain_text("It is based in Riga. Register")
-    page.get_by_role("button", name="Correct").click()
+    page.get_by_role("button", name="Correct Halden").click()
     expect(main.locator("blockquote")).to_contain_text("Halden was founded in 1901. Register")
     expect(main.locator("del")).to_have_text("1890")
 

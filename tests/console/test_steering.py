@@ -111,6 +111,6 @@ def test_labels_are_applied_after_their_preview(page: Page, db: Database) -> Non
         page.get_by_role("button", name="Preview").click()
         expect(page.get_by_role("dialog")).to_contain_text(effect)
         assert db.graphql(settings)["catalog"]["settings"] != {"withheldLabels": labels}
-        page.get_by_role("button", name="Apply").click()
+        page.get_by_role("button", name="Apply", exact=True).click()
         expect(page.get_by_role("main")).to_contain_text("Saved.")
         assert db.graphql(settings)["catalog"]["settings"] == {"withheldLabels": labels}

@@ -205,6 +205,10 @@ PAYLOADS = {
         ... on Receipt { ids repeated } ... on WritePayload { nodes { id } }
         ... on Error { message problems { code message place hint } } } }
         ... on Error { message problems { code message place hint } }""",
+    "putDocuments": """__typename ... on PutDocumentsPayload { results { __typename
+        ... on DocumentReceipt { ids repeated addedSections keptSections removedSections outdatedAnswerIds }
+        ... on Error { message problems { code message place hint } } } }
+        ... on Error { message problems { code message place hint } }""",
     "link": RECEIPT_FIELDS + " ... on LinkPayload { relation { id source { id } target { id } } }",
     **dict.fromkeys(
         (

@@ -120,7 +120,8 @@ def test_printed_commands_return_the_printed_output(
         assert {stream["owner"] for stream in streams["nodes"]} == {"nora", "ravi", "tess"}
         for tenant in ("demo-shop", "demo", "demo-chats"):
             answers = run_query(url, "{ answers { nodes { outdated } } }", tenant)["data"]["answers"]
-            assert answers["nodes"] == [{"outdated": True}]
+            current = [{"outdated": False}] if tenant == "demo-shop" else []  # That of the conversation with calls.
+            assert answers["nodes"] == [{"outdated": True}, *current]
         next_month = datetime.now(UTC) + timedelta(days=30)
         monkeypatch.setattr(demo, "instant", lambda _: next_month)
         assert asyncio.run(demo.import_chats(ROOT / "examples", url, "")) == []
