@@ -63,6 +63,9 @@ def test_values_lead_to_their_sentences(page: Page, example_server: ServerProces
 
     page.goto("/review?tenant=default")
     expect(main).to_contain_text("Forget Valvia")
+    page.get_by_role("button", name="Confirm Nordic").click()
+    expect(main).to_contain_text("the name may mean an existing node")
+    expect(main).not_to_contain_text("Subject key")
     page.get_by_role("button", name="Remove the link").click()
     expect(main).to_contain_text("Remove the link Halden based in Oslo")
     expect(main.locator("blockquote")).to_contain_text("It is based in Riga. Register")

@@ -11,6 +11,7 @@ export type ProposalGroup =
   | "pleas"
   | "contradictions"
   | "claims"
+  | "doubts"
   | "duplicates"
   | "names"
   | "replacements"
@@ -44,8 +45,16 @@ const GROUP_BY_COMMAND: Readonly<Record<string, ProposalGroup>> = {
   forgetRelation: "forgetting",
 };
 
+/** Return whether a proposal lets a doubtful claim count. It does so by giving the claim the key of its node. */
+export function isConfirmation({ category, command, input }: ProposedChange): boolean {
+  const changedNames = Object.keys(inputFields(inputFields(input).set));
+  return category === "claim" && command === "correctItem" && changedNames.join() === "subject_key";
+}
+
 /** Return the group in which a proposal is listed: by its category if that is known, else by what it does. */
-export function proposalGroup({ category, command }: ProposedChange): ProposalGroup {
+export function proposalGroup(proposal: ProposedChange): ProposalGroup {
+  const { category, command } = proposal;
+  if (isConfirmation(proposal)) return "doubts";
   return GROUP_BY_CATEGORY[category ?? ""] ?? GROUP_BY_COMMAND[command ?? ""] ?? "others";
 }
 

@@ -6,6 +6,7 @@ import {
   describedFields,
   erasedIds,
   inputFields,
+  isConfirmation,
   referenceText,
   resultOwnership,
 } from "../../domain/proposals";
@@ -64,7 +65,7 @@ export function ChangeSentence({ proposal, items }: ChangeProps) {
     case "erase":
       return text.erase(erasedIds(proposal).length);
     case "correctItem":
-      return <Sentence parts={text.correct} items={[name("id")]} />;
+      return <Sentence parts={isConfirmation(proposal) ? text.confirm : text.correct} items={[name("id")]} />;
     case "link":
       return (
         <Sentence

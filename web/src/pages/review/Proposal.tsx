@@ -6,7 +6,7 @@ import { WritePreview } from "../../curation/WritePreview";
 import { CLAIM_KIND } from "../../domain/claims";
 import { itemText } from "../../domain/kinds";
 import { principalName } from "../../domain/principals";
-import { addedTexts, erasedIds } from "../../domain/proposals";
+import { addedTexts, erasedIds, isConfirmation } from "../../domain/proposals";
 import { Button } from "../../ui/Button";
 import { Checkbox, TextField } from "../../ui/Field";
 import { Time } from "../../ui/Time";
@@ -75,6 +75,9 @@ function Details({ proposal, items, isPending, onDecide }: ProposalProps) {
   const [firstText, ...otherTexts] = addedTexts(proposal);
   const erased = erasedIds(proposal).flatMap((id) => findItem(items, id) ?? []);
   const isErasure = proposal.command === "erase";
+  const isFromServer = proposal.provenance.actor.startsWith(SERVER_PREFIX);
+  // Its text says what is in doubt, while the key that it sets would tell a person nothing.
+  const isDoubt = isFromServer && isConfirmation(proposal);
   // The text of such a proposal only repeats its evidence.
   const isFromClaim = proposal.relations.nodes.some(({ target }) => target.kind === CLAIM_KIND);
   return (
@@ -84,17 +87,15 @@ function Details({ proposal, items, isPending, onDecide }: ProposalProps) {
           <q>{added}</q>
         </p>
       ))}
-      {isFromClaim && !isErasure ? (
+      {isFromClaim && !isErasure && !isDoubt ? (
         <ChangedNodes proposal={proposal} items={items} />
       ) : (
         proposal.text !== firstText && <p>{isErasure ? text.hidden : proposal.text}</p>
       )}
-      <ChangedValues proposal={proposal} items={items} />
+      {!isDoubt && <ChangedValues proposal={proposal} items={items} />}
       <Evidence proposal={proposal} />
       <p className={styles.hint}>
-        {proposal.provenance.actor.startsWith(SERVER_PREFIX)
-          ? text.consolidation
-          : `${text.by} ${principalName(proposal.provenance.actor)}`}
+        {isFromServer ? text.consolidation : `${text.by} ${principalName(proposal.provenance.actor)}`}
         {proposal.confidence !== null && `, ${text.confidence(proposal.confidence)}`}
       </p>
       {onDecide && !isPending && (

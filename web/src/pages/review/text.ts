@@ -7,6 +7,7 @@ export const text = {
     pleas: "Users asked to forget",
     contradictions: "Contradictions",
     claims: "Texts that disagree with your data",
+    doubts: "Read from texts, but not confirmed",
     duplicates: "Duplicates",
     names: "The same under two names",
     replacements: "Newer versions",
@@ -63,6 +64,7 @@ export const text = {
   replace: ["Replace ", " by ", ""],
   forget: ["Forget ", ""],
   correct: ["Correct ", ""],
+  confirm: ["Confirm ", ""],
   link: ["Link ", " to ", " as ", ""],
   unlink: ["Remove the link ", " ", " ", ""],
   create: {

@@ -27,7 +27,7 @@ export const text = {
 
   pinned: "In every prompt",
   pinnedHint: "The agent is told this whatever the request. What you unpin is still used when it matters.",
-  nonePinned: "Nothing is pinned. The agent is told only what matters to each request.",
+  nonePinned: "Nothing is pinned for this user.",
   pinsFull: (limit: number) =>
     `A prompt gets at most ${counted(limit, "pinned line")}. Unpin one to add another.`,
   addNote: "Add an instruction or note…",
