@@ -80,7 +80,8 @@ def test_ready_rules_leave_documents(tmp_path):
         server.pass_days(2)
         for template in db.retention_templates():
             preview = db.preview_retention(template.name, days=1)
-            assert [item.text for item in preview.items] == ([] if template.name == "chats" else ["It rained."])
+            is_for_events = template.name in ("chats", "calls")
+            assert [item.text for item in preview.items] == ([] if is_for_events else ["It rained."])
             db.add_retention_rule(template.name, preview)
         apply_rules(db)
         assert db.put_document("refunds", "A refund is at most 50 euros.", domain="organization").kept == 1

@@ -18,7 +18,7 @@ from tests.harness.little_data.states import RECORD_KEY, USER, LittleTenant
 _OTHER_COMMANDS = {
     # They write, and have no preview of what is stored.
     *("import", "sync-table", "hook", "labels set", "retention add", "retention remove", "typedefs apply"),
-    *("teams add", "teams remove", "keys create", "keys rotate", "keys revoke"),
+    *("calls set", "teams add", "teams remove", "keys create", "keys rotate", "keys revoke"),
     *("tenants create", "tenants split", "tenants delete", "restore", "recover", "rebuild"),
     *("accounts create", "accounts invite", "accounts change", "accounts password", "accounts reset"),
     *("accounts disable", "accounts enable", "accounts delete"),
@@ -84,7 +84,7 @@ _ARGUMENTS: dict[str, list[str] | Callable[[Draw, Path], list[str]]] = {
     "typedefs remove": ["--preview", "--force"],
     **{name: [] for name in ("streams", "shell", "catalog", "verify", "doctor", "receipts key", "labels show")},
     **{name: [] for name in ("retention templates", "retention list", "keys list", "accounts list", "teams list")},
-    **{name: [] for name in ("typedefs infer", "typedefs show", "typedefs schema", "tenants list")},
+    **{name: [] for name in ("typedefs infer", "typedefs show", "typedefs schema", "tenants list", "calls show")},
 }
 
 

@@ -54,6 +54,8 @@ def _list_as_mem0(draw: Draw) -> dict[str, Any]:
 
 _FIELDS: dict[object, Callable[[Draw], dict[str, Any]]] = {
     api.get_context: _ask_for_context,
+    api.get_recap: lambda draw: {"user": USER, "conversation": "first", "question": draw.text},
+    api.get_lessons: lambda draw: {"user": USER, "tool": "bash", "result": f"Error: {draw.text}"},
     api.search: _search,
     api.list_memories: lambda draw: {"user": USER, "kind": draw.choose("kind", ["memory", "fact", "statement"])},
     api.list_pinned: lambda draw: {"user": USER},
