@@ -32,9 +32,14 @@ def test_long_table_is_embedded_by_its_first_rows():
     assert "valve 50" not in part
 
 
-def test_long_prose_is_embedded_whole_and_once():
+def test_long_prose_is_embedded_whole_with_a_small_overlap():
     sentences = [f"Valve {number} needs grease." for number in range(80)]
-    assert " ".join(part.strip() for part in list_embedded(" ".join(sentences))) == " ".join(sentences)
+    text = " ".join(sentences)
+
+    parts = list_embedded(text)
+
+    assert all(any(sentence in part for part in parts) for sentence in sentences)
+    assert sum(map(len, parts)) < 1.25 * len(text)
 
 
 def test_directions_are_parsed_only_for_new_names():

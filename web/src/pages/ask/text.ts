@@ -125,6 +125,7 @@ export const text = {
       "Context",
       "How similar the meaning is together with what was said right before and after.",
     ],
+    SECTION: ["Whole section", "How many of the words its whole section and its folders' names have."],
     GRAPH: ["Connections", "How closely it is connected to the chosen items."],
     HOP: ["Second hop", "A better hit leads to it, and it answers the rest of the question."],
     ORIGIN: [
