@@ -9,6 +9,7 @@ from engine.database.read.read_options import ReadOptions
 from engine.memory.lifecycle import deferred_sections
 from engine.memory.lifecycle.documents import section_vectors
 from engine.memory.lifecycle.insights import groups
+from engine.memory.lifecycle.workers import worker as consolidation_worker
 from engine.model.commands import EraseItem
 from engine.model.document_commands import PutDocument, SectionInput
 from engine.model.principal import Principal
@@ -81,6 +82,34 @@ def test_messages_and_small_puts_of_the_same_owner_pass_deferred_sections(world)
     assert any("Quandt" in str(each.properties["name"]) for each in world.items_of_kind("Entity"))
     assert len(list_embedded(world)) == 5
     assert list_notices(world, ADA) == []
+
+
+def test_sections_are_not_read_before_it_is_known_whether_they_are_deferred(world, monkeypatch):
+    deferred, worker = world.tenant.deferred_sections, world.tenant._lifecycle.consolidation
+    notify = deferred.notify
+    batches = []
+    read_batch = consolidation_worker.read_batch
+
+    def note_batch(*arguments, **options):
+        sees_put = world.tenant.columns.position > deferred.position
+        batch = read_batch(*arguments, **options)
+        if sees_put:
+            batches.append(batch)
+        return batch
+
+    def notify_late(records):
+        if records[0].command == PutDocument.__name__:
+            worker.wake()
+            wait_until(lambda: batches)
+        notify(records)
+
+    monkeypatch.setattr(consolidation_worker, "read_batch", note_batch)
+    monkeypatch.setattr(deferred, "notify", notify_late)
+    put(world, "pump", "Ask Ilse Quandt about the pump.")
+    assert list(batches[0].events) == []
+
+    world.embedder.may_go.set()
+    assert any("Quandt" in str(each.properties["name"]) for each in world.items_of_kind("Entity"))
 
 
 def test_found_document_goes_first_and_none_is_left_out_after_a_restart(world):

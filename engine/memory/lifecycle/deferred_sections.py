@@ -51,6 +51,8 @@ class DeferredSections:
         """Both are by dense ID, and may be shorter or longer than the columns."""
         self.revision = 0
         """It grows whenever sections are deferred."""
+        self.position = tenant.position
+        """Up to this position it is known which sections are deferred. Reads see a commit a moment earlier."""
         self._first_put_at = self._last_put_at = -MAX_QUIET_SECONDS
         """The times of the last series of puts."""
         self._series_characters = 0
@@ -79,6 +81,7 @@ class DeferredSections:
                 self.mark_embedded(np.array(embedded, np.int64))
             elif self.revision and any(map(self._has_progress, record.other_events)):
                 self.written_at = record.position
+            self.position = record.position
 
     def _has_progress(self, event: Event) -> bool:
         progress = event.set.get("consolidated", ()) if isinstance(event, StateFolded) else ()

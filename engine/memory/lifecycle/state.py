@@ -9,7 +9,7 @@ from collections.abc import Sequence, Set
 import numpy as np
 
 from engine.database.journal.provenance import read_creations
-from engine.database.projections.columns.version_columns import Numbers
+from engine.database.projections.columns.version_columns import Columns, Numbers
 from engine.database.projections.columns.visibility import Scope
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.backlog import Backlog, read_first_batch
@@ -34,6 +34,8 @@ class ConsolidationState:
     def __init__(self, deferred: DeferredSections | None = None) -> None:
         self._deferred = deferred
         self._deferred_revision = 0
+        self._sorted_position = 0
+        """The position up to which the backlog has the deferred sections apart."""
         self.gazetteer = Gazetteer()
         self.link_index = LinkIndex()
         self.backlog = Backlog()
@@ -74,6 +76,7 @@ class ConsolidationState:
         backlog = self.backlog.extend(scope.columns, new_events, scope.position)
 
         # A read may show a put just before or after it is known to be deferred.
+        self._sorted_position = self._deferred.position if self._deferred else scope.position
         if (deferred := self._deferred) and deferred.revision:
             revision = deferred.revision
             if revision != self._deferred_revision or deferred.are_deferred(new_events).any():
@@ -89,12 +92,21 @@ class ConsolidationState:
         while True:
             backlog = self.backlog.only_deferred() if are_deferred else self.backlog
             dense_ids = backlog.select(columns, max_events, only=only, excluded=excluded)
+            dense_ids = self._stop_at_unsorted(columns, dense_ids)
             if not len(dense_ids):
                 return []
             is_current = columns.column("died")[dense_ids] > view.position
             self.backlog = self.backlog.without(dense_ids[~is_current].tolist())  # Forgotten or erased meanwhile.
             if is_current.any():
                 return read_first_batch(view, dense_ids[is_current])
+
+    def _stop_at_unsorted(self, columns: Columns, events: Numbers) -> Numbers:
+        """Return the events before the first section that may yet turn out to be deferred."""
+        is_new = columns.column("born")[events] > self._sorted_position
+        if not is_new.any():
+            return events
+        unsorted = np.flatnonzero(is_new & columns.are_put_sections(events))
+        return events[: unsorted[0]] if len(unsorted) else events
 
     def mark_processed(self, events: Sequence[ItemState]) -> None:
         self.backlog = self.backlog.without([event.dense for event in events])
