@@ -167,9 +167,15 @@ def test_consolidation_gives_way_to_contexts_but_does_not_starve(world, monkeypa
         outcomes.append((priority, has_waited := begin_turn(priority)))
         return has_waited
 
+    # The worker is held meanwhile. Otherwise it might meet the message in a turn that it began before the chat.
+    def chat():
+        priorities.note_chat(world.tenant.name, [BO.id])
+        priorities.report("contexts", Priority.CONTEXT, 1)
+        world.record("I live in Porto.", principal=BO)
+
     monkeypatch.setattr(priorities, "begin_turn", note_turn)
-    priorities.note_chat(world.tenant.name, [ADA.id])
-    priorities.report("contexts", Priority.CONTEXT, 1)
-    world.record("I live in Porto.")
-    assert world.memory_texts() == ["I live in Porto."]
+    world.embedder.actions = [chat]
+    world.record("Here is the timber.")
+    world.memory_texts()
+    assert world.memory_texts() == ["Here is the timber.", "I live in Porto."]
     assert (Priority.CHAT, True) in outcomes
