@@ -59,8 +59,10 @@ class RandomData:
             source, target = rng.sample(self.ids, 2)
             document = "mutation ($i: LinkInput!) { link(input: $i) { __typename } }"
             weight = rng.choice((0.0, 0.5, 1.0))
-            ends = {"source": {"id": source}, "target": {"id": target}}
-            relation = {**ends, "kind": rng.choice(RELATION_KINDS), "weight": weight}
+            kind = rng.choice(RELATION_KINDS)
+            if kind == "DEPENDS_ON":  # A cycle of these is refused.
+                source, target = sorted((source, target), key=self.ids.index)
+            relation = {"source": {"id": source}, "target": {"id": target}, "kind": kind, "weight": weight}
             if rng.random() < 0.3:
                 relation |= {"validFrom": "2026-02-01", "validTo": rng.choice(("2026-02-02", "2098-01-01"))}
             await self.caller.ask(document, None, i=relation)
