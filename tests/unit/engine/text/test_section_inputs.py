@@ -1,5 +1,7 @@
 """What the embedder and the parser get of a section."""
 
+import pytest
+
 from engine.text.gazetteer import EntityRef, Lexicon
 from engine.text.passages import estimate_tokens
 from engine.text.section_prose import split_section
@@ -30,6 +32,12 @@ def test_long_table_is_embedded_by_its_first_rows():
     (part,) = list_embedded(f"Pumps\n\n| part | limit |\n| --- | --- |\n{rows}")
     assert " ".join(part.split()).startswith("Pumps part limit valve 0 0 bar")
     assert "valve 50" not in part
+
+
+@pytest.mark.xfail(strict=True, reason="the passages of a long section overlap, so some sentences are embedded twice")
+def test_long_prose_is_embedded_whole_and_once():
+    sentences = [f"Valve {number} needs grease." for number in range(80)]
+    assert " ".join(part.strip() for part in list_embedded(" ".join(sentences))) == " ".join(sentences)
 
 
 def test_long_prose_is_embedded_whole_with_a_small_overlap():
