@@ -16,7 +16,8 @@ STEPS = "## Steps\n\n1. Pack it.\n2. Ring the [workshop](workshop.md#on-call)."
 PRICES = "## Prices\n\n| size | fee |\n|---|--:|\n| small | £4 |\n\n```sh\nrefund --all\n```"
 WORKSHOP = "# Workshop\n\nWe mend zebra stoves, see [[Returns|the policy]].\n\n## On call\n\nNadia has the phone."
 HOSTILE = (
-    "See <script>alert(1)</script>\n\nA <img src=x onerror=alert(1)> [link](javascript:alert(1)).\n\n"
+    "<script>alert(2)</script>\n\nSee <script>alert(1)</script>\n\n"
+    "A <img src=x onerror=alert(1)> [link](javascript:alert(1)).\n\n"
     "![map](https://example.com/map.png)"
 )
 
