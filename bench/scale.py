@@ -5,7 +5,7 @@
 Each user has 200 private memories. To save time, their records are appended to the journal directly, and the stores are
 built from it. At each size the tenant is then opened by a new process, which measures the restart, its memory,
 searches, queries and writes. With `--data`, a copy of each size is kept for later runs; a million memories take about
-an hour and 20 GB of disk. Linux only.
+20 minutes and 25 GB of disk. Linux only.
 """
 
 import argparse
