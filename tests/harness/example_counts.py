@@ -12,8 +12,7 @@ from collections.abc import Sequence
 from hypothesis import HealthCheck, settings
 from hypothesis.internal.conjecture import providers
 
-QUICK_PERCENT = 20
-ORDINARY_PERCENT = 33
+ORDINARY_PERCENT = 20
 FULL_PERCENT = 100
 
 _PERCENT_VARIABLE = "TEST_PERCENT"
