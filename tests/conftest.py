@@ -65,8 +65,12 @@ LONGEST_FIRST = ("tests/system/", "tests/cluster/", "tests/console/", "tests/law
 def pytest_configure(config: pytest.Config) -> None:
     """Choose the number of random examples and their seeds, before Hypothesis reads its options."""
     is_full = config.getoption("--full")
-    has_all_examples = is_full or config.getoption("--all-examples")
-    percent = example_counts.FULL_PERCENT if has_all_examples else example_counts.ORDINARY_PERCENT
+    if is_full or config.getoption("--all-examples"):
+        percent = example_counts.FULL_PERCENT
+    elif _select_tiers(config) == {False}:
+        percent = example_counts.QUICK_PERCENT
+    else:
+        percent = example_counts.ORDINARY_PERCENT
 
     example_counts.configure_examples(percent, has_new_seeds=is_full)
     config.option.hypothesis_seed = example_counts.read_first_seed() or config.option.hypothesis_seed

@@ -20,7 +20,7 @@ pytestmark = [*NEEDS_MODELS, pytest.mark.slow]
 STEPS_PER_CHAPTER = 20
 """Each chapter is a test with a timeout of its own. It continues the story of the chapters that ran before."""
 STEP_COUNT = int(os.environ.get("MEMQL_STEPS", "60" if is_full_run() else "40"))
-"""The ordinary run also takes only one of the two seeds."""
+"""Two thirds of the steps, with one of two seeds, are a third of the full run."""
 CHAPTER_COUNT = math.ceil(STEP_COUNT / STEPS_PER_CHAPTER)
 
 # Even and odd seeds have different limits. With one seed for each story, the offsets give the run both.

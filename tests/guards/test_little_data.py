@@ -10,7 +10,7 @@ from functools import cache
 import httpx
 import pytest
 
-from tests.harness.example_counts import is_full_run
+from tests.harness.example_counts import scale_examples
 from tests.harness.little_data.command_reads import list_command_reads
 from tests.harness.little_data.graphql_reads import list_main_reads, list_typed_reads
 from tests.harness.little_data.mcp_reads import list_mcp_reads
@@ -36,10 +36,8 @@ CASES = [
     if (tenant, interface) != (State.EMPTY_TENANT, "typed")
 ]
 
-FULL_REQUEST_COUNTS = {Input.NONE: 2, Input.OPTIONS: 13, Input.TEXT: 16}
-ORDINARY_REQUEST_COUNTS = {Input.NONE: 2, Input.OPTIONS: 4, Input.TEXT: 5}
-"""For each read and tenant. Even these give each caller and each kind of text a turn."""
-REQUEST_COUNTS = FULL_REQUEST_COUNTS if is_full_run() else ORDINARY_REQUEST_COUNTS
+REQUEST_COUNTS = {Input.NONE: 2, Input.OPTIONS: 13, Input.TEXT: 16}
+"""For each read and tenant in the full run. A third still gives each caller and each kind of text a turn."""
 REACHED = {Outcome.ANSWERED, Outcome.NOT_FOUND}
 MIN_ANSWERED_SHARE = 0.5
 MAX_REFUSED_SHARE = 0.1
@@ -63,7 +61,7 @@ def send_requests(tenant, reads):
     replies = {}
     with httpx.Client(timeout=MAX_SECONDS, trust_env=False) as http:
         for read in reads:
-            draws = draw_requests(read, tenant, http, REQUEST_COUNTS[read.input])
+            draws = draw_requests(read, tenant, http, scale_examples(REQUEST_COUNTS[read.input]))
             replies[read.name] = [read.send(draw) for draw in draws]
     return replies
 

@@ -12,7 +12,8 @@ from collections.abc import Sequence
 from hypothesis import HealthCheck, settings
 from hypothesis.internal.conjecture import providers
 
-ORDINARY_PERCENT = 20
+QUICK_PERCENT = 20
+ORDINARY_PERCENT = 33
 FULL_PERCENT = 100
 
 _PERCENT_VARIABLE = "TEST_PERCENT"

@@ -4,6 +4,7 @@ A crash leaves the first records of the journal. Copying them reaches moments th
 hits by chance. With MEMQL_EXAMPLES, the journal is cut at that many places.
 """
 
+import os
 from contextlib import closing
 
 import pytest
@@ -12,12 +13,10 @@ from engine.database.journal.recovery import open_journal
 from engine.database.journal.replication import follow_log
 from engine.model.record_format import decode_record
 from engine.runtime.clock import SystemClock
-from tests.harness.example_counts import count_examples
 from tests.harness.hash_embedder import HashEmbedder
 from tests.soak.kill_consolidation import consolidate_conversation, list_commands, open_tenant, read_contents
 
 EVENT_COUNT, BATCH = 60, 128
-CUT_COUNT = count_examples(5)
 
 
 def record_conversation(directory):
@@ -45,7 +44,7 @@ def test_contents_do_not_depend_on_the_interruption(tmp_path):
     with closing(open_journal(whole, SystemClock())[0]) as journal:
         records = map(decode_record, journal.read_records(recorded, journal.position))
         before_progress = next(record.position - 1 for record in records if record.command == "FoldState")
-        step = max(1, (before_progress - recorded) // CUT_COUNT)
+        step = max(1, (before_progress - recorded) // int(os.environ.get("MEMQL_EXAMPLES", "5")))
         differences = {}
         for position in range(before_progress, recorded, -step):
             directory = tmp_path / str(position)
@@ -53,5 +52,5 @@ def test_contents_do_not_depend_on_the_interruption(tmp_path):
             consolidate_conversation(directory, EVENT_COUNT, BATCH, HashEmbedder())
             contents = read_contents(directory)
             differences[position] = [name for name in expected if contents[name] != expected[name]]
-    assert len(differences) >= CUT_COUNT
+    assert len(differences) >= 5
     assert {position: names for position, names in differences.items() if names} == {}

@@ -7,13 +7,10 @@ import pytest
 from tests.harness.example_counts import count_examples, read_first_seed
 from tests.soak.fuzz_rest import DESCRIPTIONS, fuzz
 
-EXAMPLE_COUNT = max(count_examples(20), 6)
-"""For each route. Most random requests are refused, so fewer would leave too few that get an answer."""
-
 
 @pytest.mark.parametrize("description", DESCRIPTIONS)
 def test_responses_match_the_description(tmp_path, description) -> None:
-    process, log = fuzz(tmp_path, description, EXAMPLE_COUNT, seed=read_first_seed() + 1)
+    process, log = fuzz(tmp_path, description, count_examples(20), seed=read_first_seed() + 1)
     assert process.returncode == 0, process.stdout[-8_000:] + process.stderr
     assert len(re.findall(r'"status": ?200', log)) >= 50
     assert not re.search(r'"level": ?"error"', log), log[-8_000:]

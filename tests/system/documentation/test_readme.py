@@ -9,8 +9,8 @@ How a page is read:
   the output of the commands before it, or of the server.
 - Every line of such a block must be printed, in this order. There may be other lines between them. Numbers, ids, times
   and spaces may differ, and … matches any text.
-- In the full run, each command of MemQL runs twice: as `./run search …` and as `memql search …`, whichever the page
-  shows.
+- Each command of MemQL runs twice: as `./run search …` and as `memql search …`, whichever the page shows. Only the
+  full run does that for other readers than the README's.
 - `./run` alone, `./run serve …` and `./run cluster` stay running; the former must first print its examples. They are
   stopped by Ctrl-C before the next one and at the end.
 - `kill -9 N` ends the second node of that cluster.
@@ -322,10 +322,10 @@ def _link_installation(folder: Path, home: Path) -> None:
 
 
 @pytest.fixture
-def runner() -> Iterator[PageRunner]:
+def runner(reader: str) -> Iterator[PageRunner]:
     # On the disk, since the clone may have to install its packages.
     with tempfile.TemporaryDirectory(prefix="memql-", dir="/var/tmp") as folder:
-        runner = PageRunner(Path(folder), tries_both_ways=is_full_run())
+        runner = PageRunner(Path(folder), tries_both_ways=reader == "README" or is_full_run())
         runner.clone.mkdir()
         copy_sources(runner.clone)
         _link_installation(runner.clone, runner.home)
