@@ -4,6 +4,8 @@ import type { Connection } from "./connection.js";
 import type { DateTime, Json } from "./core/values.js";
 import { replaceSurrogates } from "./messages.js";
 import { operations } from "./operations.js";
+import { collectPages } from "./pages.js";
+import type { Page } from "./pages.js";
 import { parseItem } from "./results.js";
 import type { Item, ItemJson } from "./results.js";
 
@@ -78,6 +80,18 @@ export interface Answer {
   readonly query: AnswerQuery | null;
 }
 
+export interface AnswerListOptions {
+  /** Only the answers of which a source has changed, or with false only the others. */
+  readonly outdated?: boolean;
+  /** Only the answers that relied on the item with this ID. */
+  readonly reliedOn?: string;
+  /** Maximum number of answers. Default: all. */
+  readonly limit?: number;
+}
+
+/** Each answer comes with its sources. */
+const ANSWER_PAGE_SIZE = 20;
+
 export interface AnswerJson {
   readonly id: string;
   readonly content: string | null;
@@ -145,4 +159,16 @@ export async function recordAnswer(
     metadata,
   };
   return (await connection.execute<{ ids: [string] }>(operations.recordAnswer, { input })).ids[0];
+}
+
+/** Returns the recorded answers, the newest first. */
+export async function listAnswers(
+  connection: Connection,
+  { outdated, reliedOn, limit }: AnswerListOptions,
+): Promise<Answer[]> {
+  const readPage = (last: number, before: string | null) =>
+    connection.execute<Page<AnswerJson>>(operations.answers, { outdated, reliedOn, last, before });
+  const pages = await collectPages(readPage, ANSWER_PAGE_SIZE, limit);
+  // The pages go back in time, but each begins with its oldest answer.
+  return pages.flatMap((answers) => answers.map(parseAnswer).reverse());
 }

@@ -2,6 +2,7 @@
 
 export type { ActiveUser, ActivityCounts, Analytics, AnalyticsOptions, UsedMemory } from "./analytics.js";
 export type { Answer, AnswerOptions, AnswerQuery, AnswerSource, Feedback } from "./answers.js";
+export type { LessonOptions, Question } from "./context.js";
 export type { ContextLine, ExpectedLine, OmittedAlways } from "./context_lines.js";
 export { Conversation } from "./conversation.js";
 export type { AddOptions, RecapOptions } from "./conversation.js";
@@ -32,5 +33,4 @@ export type {
   WorkOptions,
 } from "./tracked_items.js";
 export { User } from "./user.js";
-export type { LessonOptions, Question } from "./user.js";
 export type { Lifetime, Where } from "./variables.js";

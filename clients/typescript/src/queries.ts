@@ -19,8 +19,10 @@ import type {
   Domain,
 } from "./documents.js";
 import { operations } from "./operations.js";
+import { collectPages } from "./pages.js";
+import type { Page } from "./pages.js";
 import { parseItem } from "./results.js";
-import type { Item, ItemJson, PageJson } from "./results.js";
+import type { Item, ItemJson } from "./results.js";
 import { withOwner } from "./team.js";
 import { toExpiry, toParameters, toPayload } from "./variables.js";
 
@@ -263,17 +265,9 @@ export class Queries {
   }
 
   protected async readPages<Node>(operation: Operation, variables: object): Promise<Node[]> {
-    const nodes: Node[] = [];
-    for (let after: string | null = null; ;) {
-      const page: Pick<PageJson, "pageInfo"> & { nodes: Node[] } = await this.connection.execute(operation, {
-        ...variables,
-        first: PAGE_SIZE,
-        after,
-      });
-      nodes.push(...page.nodes);
-      if (!page.pageInfo.hasMore) return nodes;
-      after = page.pageInfo.cursor;
-    }
+    const readPage = (first: number, after: string | null) =>
+      this.connection.execute<Page<Node>>(operation, { ...variables, first, after });
+    return (await collectPages(readPage, PAGE_SIZE)).flat();
   }
 
   protected async write(operation: Operation, input: object): Promise<Item> {

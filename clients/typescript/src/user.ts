@@ -1,38 +1,40 @@
 /** The memory of one user. */
 
-import { parseAnswer, recordAnswer } from "./answers.js";
-import type { Answer, AnswerJson, AnswerOptions, Feedback } from "./answers.js";
+import { listAnswers, parseAnswer, recordAnswer } from "./answers.js";
+import type { Answer, AnswerJson, AnswerListOptions, AnswerOptions, Feedback } from "./answers.js";
 import { isOverload } from "./connection.js";
 import type { Connection } from "./connection.js";
+import { readContext, readLessons, readQuestion } from "./context.js";
+import type { ContextOptions, LessonOptions, Question } from "./context.js";
 import { Conversation, PAGE_SIZE } from "./conversation.js";
 import type { AddOptions } from "./conversation.js";
 import { OperationError, ResponseTimeoutError } from "./core/errors.js";
 import type { Operation, Variables } from "./core/protocol.js";
-import { describeFailure } from "./failed_calls.js";
+import { eraseSelection } from "./erasure.js";
 import { parseGrant } from "./grants.js";
 import type { Grant, GrantJson, ShareOptions } from "./grants.js";
-import { readRecentTurns, readText, replaceSurrogates } from "./messages.js";
+import { readRecentTurns } from "./messages.js";
 import type { Messages } from "./messages.js";
-import { eraseSelection } from "./erasure.js";
 import { operations } from "./operations.js";
 import { ANSWER_OPTIONS, ASK_OPTIONS, TURN_OPTIONS, findUnknownOptions } from "./options.js";
+import { collectPages } from "./pages.js";
+import type { Page } from "./pages.js";
 import { Queries, withNotices } from "./queries.js";
-import type { Embedding } from "./queries.js";
-import { parseChange, parseContext, parseHit, parseItem, parseProfile } from "./results.js";
+import { parseChange, parseHit, parseItem, parseProfile } from "./results.js";
 import type {
   Added,
   Change,
   ChangeJson,
   Context,
-  ContextJson,
   Erased,
   Hit,
   HitJson,
   Item,
   ItemJson,
-  PageJson,
   Profile,
 } from "./results.js";
+import { toReference } from "./selections.js";
+import type { ListOptions, Reference, SearchOptions } from "./selections.js";
 import { Tools } from "./tools.js";
 import type { ToolOptions } from "./tools.js";
 import { parseSentences, parseWork, toAmountFilter, toStatusFilter } from "./tracked_items.js";
@@ -48,98 +50,6 @@ import type {
   WorkOptions,
 } from "./tracked_items.js";
 import { isObject, toExpiry, toFilter, toParameters } from "./variables.js";
-import type { Where } from "./variables.js";
-
-export type { Embedding, RememberOptions } from "./queries.js";
-
-/** How much these count in a search, beside its words and meaning. Default: 0. */
-export type Weights = Readonly<Partial<Record<"importance" | "recency" | "use" | "hop", number>>>;
-
-/** A text, or the content parts of a message, such as `[{ type: "text", text: "Who is this?" }]`. */
-export type Question = string | readonly (string | object)[];
-
-export interface ContextOptions {
-  /** The key of the present conversation. One that is fiction is quoted only in its own contexts. */
-  readonly conversation?: string | undefined;
-  /** Maximum length of the text. Default: 1,000. */
-  readonly maxTokens?: number | undefined;
-  /** Conditions that must all hold, such as `{ "metadata.project": "kiln" }`. */
-  readonly where?: Where | undefined;
-  /** Whether the text begins with the user's profile, which does not depend on `where`. Default: true. */
-  readonly profile?: boolean | undefined;
-  /** How much importance, recency and use count, such as `{ recency: 1 }`. Default: not at all. */
-  readonly weights?: Weights | undefined;
-  /**
-   * The present time, from which "last week" is counted: in the user's time zone, or at the offset of a text such as
-   * "2026-05-05T22:00:00-07:00".
-   */
-  readonly now?: Date | string | undefined;
-  /** The texts or messages before the question. They complete one such as "and for him?". */
-  readonly recentTurns?: Messages | undefined;
-  /** Whether the server's language model leaves out what others replace or repeat. `notices` say what, or that it failed. */
-  readonly arbitrate?: boolean | undefined;
-  /** From 0 to 1. With 0, the text has the best matches even if they have little to do with the question. */
-  readonly minRelevance?: number | undefined;
-  /** Whether to load `lines`, which say why each is there. */
-  readonly explain?: boolean | undefined;
-  /**
-   * Items for which `expected` has the step that left them out, and advice on getting them: IDs, or references such as
-   * `{ key: "seat" }`, `{ kind: "Order", key: "1001" }` for a typed node, and `{ key: "policy#Returns" }` for a section.
-   */
-  readonly expected?:
-    | readonly (Reference | { readonly key: string; readonly kind?: string; readonly owner?: string })[]
-    | undefined;
-}
-
-export interface LessonOptions {
-  /** Maximum length of the text. Default: 300. */
-  readonly maxTokens?: number | undefined;
-  /** Conditions on the metadata of the calls, such as `{ "metadata.project": "kiln" }`. */
-  readonly where?: Where | undefined;
-}
-
-export interface SearchOptions {
-  /** Conditions that must all hold, such as `{ "metadata.project": "kiln" }`. */
-  readonly where?: Where;
-  /** Maximum number of hits. Default: 10. */
-  readonly limit?: number;
-  /** The kinds of items to search. Default: Memory, Insight, Goal and Task, without what the server derives. */
-  readonly kinds?: readonly string[];
-  /** Hits with a lower relevance, from 0 to 1, are dropped. 0 keeps all. */
-  readonly minRelevance?: number;
-  /** Whether the server's language model leaves out what others replace or repeat. `notices` say what, or that it failed. */
-  readonly arbitrate?: boolean | undefined;
-  /** How much importance, recency and use count, such as `{ recency: 1 }`. Default: not at all, and the second hop 1. */
-  readonly weights?: Weights;
-  /** IDs of items. What is connected with them ranks higher. */
-  readonly near?: readonly string[];
-  /** A vector of your own, in place of that of the text. */
-  readonly embedding?: Embedding;
-}
-
-export interface ListOptions {
-  /** Conditions that must all hold, such as `{ "metadata.project": "kiln" }`. */
-  readonly where?: Where;
-  /** Maximum number of results. Default: all. */
-  readonly limit?: number;
-  /** Whether to begin with the newest. Default: in the order in which they were recorded. */
-  readonly newestFirst?: boolean;
-}
-
-/** The ID of an item, or the key of a memory. */
-export type Reference = string | { readonly key: string };
-
-export interface AnswerListOptions {
-  /** Only the answers of which a source has changed, or with false only the others. */
-  readonly outdated?: boolean;
-  /** Only the answers that relied on the item with this ID. */
-  readonly reliedOn?: string;
-  /** Maximum number of answers. Default: all. */
-  readonly limit?: number;
-}
-
-/** Each answer comes with its sources. */
-const ANSWER_PAGE_SIZE = 20;
 
 /** Each task, goal, amount or thread comes with its sentences. */
 const TRACKED_PAGE_SIZE = 50;
@@ -245,26 +155,7 @@ export class User extends Queries {
    */
   async context(question: Question, options: ContextOptions = {}): Promise<Context> {
     this.connection.checkOptions("context", options, TURN_OPTIONS);
-    question = readQuestion(question, this.connection);
-    const { maxTokens = 1000, where, profile = true, weights, arbitrate, minRelevance } = options;
-    const input = { text: question, where: where && toFilter(where), weights, arbitrate, minRelevance };
-    const read = (conversation?: { key: string }) =>
-      this.readContext(input.text, { input: { ...input, conversation }, maxTokens, profile }, options);
-    const key = options.conversation;
-    const result = await read(key ? { key } : undefined).catch((error: unknown) => {
-      // A server without this field has no fiction.
-      if (error instanceof OperationError && error.message.includes("'conversation' is not defined"))
-        return read();
-      throw error;
-    });
-    return parseContext(result, (text, answerOptions = {}) => {
-      this.connection.checkOptions("answered", answerOptions, ANSWER_OPTIONS);
-      return recordAnswer(
-        this.connection,
-        { text, question: input.text, givenItems: result.givenItems },
-        answerOptions,
-      );
-    });
+    return readContext(this.connection, readQuestion(question, this.connection), options);
   }
 
   /**
@@ -278,17 +169,7 @@ export class User extends Queries {
     options: LessonOptions = {},
   ): Promise<Context> {
     this.connection.checkOptions("lessons", options, ["maxTokens", "where"]);
-    const { maxTokens = 300, where } = options;
-    const variables = { tool, ...describeFailure(input, result), maxTokens, where: where && toFilter(where) };
-    const context = await this.connection.readFiltered<ContextJson>(operations.lessons, variables);
-    return parseContext(context, (text, answerOptions = {}) => {
-      this.connection.checkOptions("answered", answerOptions, ANSWER_OPTIONS);
-      return recordAnswer(
-        this.connection,
-        { text, question: "", givenItems: context.givenItems },
-        answerOptions,
-      );
-    });
+    return readLessons(this.connection, { tool, input, result }, options);
   }
 
   /**
@@ -553,25 +434,8 @@ export class User extends Queries {
   /** Returns the recorded answers, the newest first. */
   async answers(options: AnswerListOptions = {}): Promise<Answer[]> {
     this.connection.checkOptions("answers", options, ["outdated", "reliedOn", "limit"]);
-    const { outdated, reliedOn, limit = Infinity } = options;
     await this.memories({ limit: 1 }); // What was just added may outdate an answer, once it has its memories.
-    const answers: Answer[] = [];
-    for (let before: string | null = null; answers.length < limit;) {
-      const last = Math.min(ANSWER_PAGE_SIZE, limit - answers.length);
-      const page: Pick<PageJson, "pageInfo"> & { nodes: AnswerJson[] } = await this.connection.execute(
-        operations.answers,
-        {
-          outdated,
-          reliedOn,
-          last,
-          before,
-        },
-      );
-      answers.push(...page.nodes.map(parseAnswer).reverse());
-      if (!page.pageInfo.hasMore) break;
-      before = page.pageInfo.cursor;
-    }
-    return answers;
+    return listAnswers(this.connection, options);
   }
 
   /** Lets another user, an agent or the organization read some memories and facts of this user. */
@@ -626,36 +490,6 @@ export class User extends Queries {
     return blocks.map((block) => block.blockedOwner);
   }
 
-  private async readContext(
-    question: string,
-    variables: Variables,
-    options: ContextOptions,
-  ): Promise<ContextJson> {
-    const now = typeof options.now === "string" ? options.now : options.now?.toISOString();
-    const recentTurns = readRecentTurns(options.recentTurns, question);
-    const expected = [options.expected ?? []]
-      .flat()
-      .map((item) => (typeof item === "string" ? { id: item } : item));
-    const explain = Boolean(options.explain) || expected.length > 0;
-    if (!now && !recentTurns && !explain) return this.connection.readFiltered(operations.context, variables);
-    try {
-      const allVariables = { ...variables, now, recentTurns };
-      const context = explain
-        ? await this.connection.readFiltered<ContextJson>(operations.explainedContext, {
-            ...allVariables,
-            expected,
-          })
-        : await this.connection.readFiltered<ContextJson>(operations.fullContext, allVariables);
-      const hasOnlyDay = now && context.givenItems.length === 0 && !context.text.includes("\n");
-      return hasOnlyDay ? { ...context, text: "", tokens: 0 } : context;
-    } catch (error) {
-      if (explain || !(error instanceof OperationError && error.message.includes("Unknown argument")))
-        throw error;
-      this.connection.warnOnce("the server ignores `now` and `recentTurns`: upgrade it");
-      return this.connection.readFiltered(operations.context, variables);
-    }
-  }
-
   private async list(operation: Operation, { where, limit, newestFirst }: ListOptions): Promise<Item[]> {
     const variables = { where: where && toFilter(where), orderBy: newestFirst ? NEWEST_FIRST : undefined };
     return (await this.readNodes<ItemJson>(operation, variables, PAGE_SIZE, limit)).map(parseItem);
@@ -685,44 +519,10 @@ export class User extends Queries {
     operation: Operation,
     variables: Variables,
     pageSize: number,
-    limit = Infinity,
+    limit?: number,
   ): Promise<Node[]> {
-    const nodes: Node[] = [];
-    for (let after: string | null = null; nodes.length < limit;) {
-      const first = Math.min(pageSize, limit - nodes.length);
-      const page: Pick<PageJson, "pageInfo"> & { nodes: Node[] } = await this.connection.readFiltered(
-        operation,
-        {
-          ...variables,
-          first,
-          after,
-        },
-      );
-      nodes.push(...page.nodes);
-      if (!page.pageInfo.hasMore) break;
-      after = page.pageInfo.cursor;
-    }
-    return nodes;
+    const readPage = (first: number, after: string | null) =>
+      this.connection.readFiltered<Page<Node>>(operation, { ...variables, first, after });
+    return (await collectPages(readPage, pageSize, limit)).flat();
   }
-}
-
-function readQuestion(question: Question, connection: Connection): string {
-  if (typeof question === "string") return question;
-  const parts = [question].flat();
-  const isPart = (part: unknown) =>
-    typeof part === "string" ||
-    (isObject(part) && !["role", "content", "parts"].some((name) => name in part));
-  if (parts.every(isPart)) {
-    if (!parts.every(readText))
-      connection.warnOnce("only the words of a question are searched for, not its other parts");
-    return replaceSurrogates(readText(parts));
-  }
-  const example = '[{ type: "text", text: "Who is this?" }]';
-  throw new TypeError(
-    `\`question\` is a text, or content parts such as ${example}; of a message, pass its \`content\``,
-  );
-}
-
-function toReference(item: Reference): object {
-  return typeof item === "string" ? { id: item } : { kind: "Memory", key: item.key };
 }

@@ -3,6 +3,7 @@
 import { jsonSchema, tool } from "ai";
 import type { LanguageModelMiddleware, ModelMessage, ToolSet } from "ai";
 
+import type { ContextOptions } from "./context.js";
 import type { AddOptions } from "./conversation.js";
 import { ConflictError, NotFoundError } from "./core/errors.js";
 import type { Database } from "./database.js";
@@ -10,7 +11,7 @@ import { hash } from "./event_keys.js";
 import { OFF_RECORD_FIELD, readRecentTurns, readText, replaceSurrogates } from "./messages.js";
 import type { Context } from "./results.js";
 import type { ToolOptions, Tools } from "./tools.js";
-import type { ContextOptions, User } from "./user.js";
+import type { User } from "./user.js";
 
 export interface MemoryOptions extends AddOptions, ContextOptions {
   /** The key under which the messages are recorded. Default: "default". */
