@@ -35,6 +35,8 @@ from memql.types.plain_nodes import ACCESS_PROPERTIES, PLAIN_KIND
 
 Key: TypeAlias = tuple[object, ...]
 _ROWS_PER_READ = 2_000
+_DUPLICATE_HINT = "choose another value, or change that node: with an upsert in GraphQL, or a MERGE by the key alone"
+"""The same refusal reaches callers of MemQL, of the typed API and of tools."""
 
 
 def _has_label(item: ItemState, label: str) -> bool:
@@ -212,7 +214,7 @@ def check_uniqueness(
     for constraint in doubtful:
         if item := next(_find_duplicates(view, keys, constraint, results, request.principal), None):
             message = f"another `{constraint.label}` has {_describe_key(constraint, item)}, which {constraint} forbids"
-            refusal = conflict("NOT_UNIQUE", message, "", "MERGE by the key alone, and SET the other properties")
+            refusal = conflict("NOT_UNIQUE", message, "", _DUPLICATE_HINT)
             is_step = isinstance(request.command, Curate) and item.id in decision.ids
             return with_step_number(refusal, decision.ids.index(item.id)) if is_step else refusal
     return None

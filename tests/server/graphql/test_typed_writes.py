@@ -143,4 +143,6 @@ async def test_declared_kinds_and_plain_nodes_are_one_type(caller):
     page = await api.ask("{ boats(where: {length: {gt: 1}}, orderBy: [{field: NAME}]) { nodes { tows { name } } } }")
     assert pluck(page, "tows") == [{"name": "Tern"}, None]
     assert codes(await caller.refused("rememberItem", kind="Boat", properties={"length": 3})) == ["TYPE_VIOLATION"]
-    assert codes(await mutate(api, 'createBoat(input: {name: "Tern"})')) == ["NOT_UNIQUE"]
+    duplicate = await mutate(api, 'createBoat(input: {name: "Tern"})')
+    assert codes(duplicate) == ["NOT_UNIQUE"]
+    assert "upsert" in duplicate["problems"][0]["hint"]
