@@ -17,6 +17,7 @@ from memql.types.temporal import TEMPORAL_TYPES as TEMPORAL
 from memql.types.temporal import (
     DateTime,
     InvalidTimeError,
+    LocalDateTime,
     TemporalValue,
     datetime_at,
     from_python,
@@ -97,6 +98,23 @@ def parse_instant(text: str) -> int | ValueMismatch:
     if moment.tzinfo is None and not _is_date(text):
         return ValueMismatch(f"`{text[:40]}` has no time zone: add Z for UTC, or an offset such as +01:00")
     return us
+
+
+def to_microseconds(value: Value) -> int | None:
+    """Return the microseconds since 1970 of a date, a time or a text with one; None for other values and times out of
+    range."""
+    match value:
+        case datetime():
+            return micros(value)
+        case DateTime() | LocalDateTime():
+            us = value.nanos // 1_000
+            return us if abs(us) < FOREVER else None
+        case date():
+            return micros(datetime(value.year, value.month, value.day, tzinfo=UTC))
+        case str():
+            parsed = parse_instant(value)
+            return None if isinstance(parsed, ValueMismatch) else parsed
+    return None
 
 
 def read_utc_offset(text: str) -> int:

@@ -13,11 +13,10 @@ from xml.sax.saxutils import escape, quoteattr
 
 import orjson
 
-from engine.database.query.parameters import to_microseconds
 from memql.catalog.kinds import KINDS
 from memql.types.plain_nodes import PLAIN_KIND, list_labels
 from memql.types.temporal.python_conversion import TemporalValue, type_name
-from memql.types.values import FOREVER, Value, from_json, to_plain_json
+from memql.types.values import FOREVER, Value, from_json, to_microseconds, to_plain_json
 
 Change: TypeAlias = Mapping[str, Any]
 """The `item` or `relation` of a line of an export."""

@@ -1,24 +1,20 @@
 """Validate and convert the parameters passed to a query."""
 
 from collections.abc import Mapping, Sequence
-from datetime import UTC, date, datetime
 from typing import Any
 
 from memql.errors import Problem, Reason, Refusal, invalid, suggest_name
 from memql.functions.function import describe_value
 from memql.ir import QueryParameter
 from memql.types.expression_types import Type
-from memql.types.temporal import DateTime, InvalidTimeError, LocalDateTime, parse_temporal, to_python
+from memql.types.temporal import InvalidTimeError, parse_temporal, to_python
 from memql.types.temporal.parsing import parse_datetime
 from memql.types.values import (
-    FOREVER,
     PARAMETER_TYPES,
     TIME_TYPES,
     Value,
     ValueMismatch,
     convert_value,
-    micros,
-    parse_instant,
 )
 
 TYPES_KEY = "$types"
@@ -96,20 +92,3 @@ def _type_text(type_: Type) -> str:
     if type_.name == "list":
         return f"{_type_text(type_.member)}[]" if type_.member and type_.member.name != "any" else "any"
     return type_.name if type_.name in PARAMETER_TYPES else "any"
-
-
-def to_microseconds(value: Value) -> int | None:
-    """Return the microseconds since 1970 of a date, a time or a text with one; None for other values and times out of
-    range."""
-    match value:
-        case datetime():
-            return micros(value)
-        case DateTime() | LocalDateTime():
-            us = value.nanos // 1_000
-            return us if abs(us) < FOREVER else None
-        case date():
-            return micros(datetime(value.year, value.month, value.day, tzinfo=UTC))
-        case str():
-            parsed = parse_instant(value)
-            return None if isinstance(parsed, ValueMismatch) else parsed
-    return None

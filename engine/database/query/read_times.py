@@ -9,12 +9,11 @@ from dataclasses import dataclass, replace
 import numpy as np
 
 from engine.database.query.errors import query_error
-from engine.database.query.parameters import to_microseconds
 from engine.database.read.read_view import ReadView
 from engine.model.local_time import MAX_CLOCK_SKEW
 from memql.ir import Expression, ReadTime
 from memql.types.graph_values import Datum
-from memql.types.values import iso
+from memql.types.values import iso, to_microseconds
 
 ConstantEvaluator = Callable[[Expression], Datum]
 """Evaluates an expression that does not depend on a row."""

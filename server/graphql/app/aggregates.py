@@ -10,12 +10,11 @@ import orjson
 from engine.database.query.batch import Column, Floats
 from engine.database.query.execution import QueryExecution
 from engine.database.query.item_queries.aggregation import FUNCTIONS, GroupAggregates, aggregate_columns, sort_groups
-from engine.database.query.parameters import to_microseconds
 from engine.runtime.refusals import unwrap
 from memql.errors import invalid
 from memql.types.comparison import as_time
 from memql.types.field_values import to_comparable
-from memql.types.values import iso, to_plain_json
+from memql.types.values import iso, to_microseconds, to_plain_json
 from server.graphql.app.objects import (
     AGGREGATES,
     DEFAULT_GROUPS,

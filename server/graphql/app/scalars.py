@@ -10,11 +10,10 @@ from graphql import GraphQLError
 from strawberry.scalars import JSON
 from strawberry.types.scalar import ScalarDefinition
 
-from engine.database.query.parameters import to_microseconds
 from memql.types.comparison import as_time
 from memql.types.field_values import to_comparable
 from memql.types.temporal import InvalidTimeError, parse_temporal, to_python
-from memql.types.values import INT64, Value, instant, to_plain_json
+from memql.types.values import INT64, Value, instant, to_microseconds, to_plain_json
 from server.graphql.app.classes import declare_class, define_input, list_of, optional_input
 from server.graphql.types import scalars
 from server.graphql.types.filter_inputs import BooleanFilter, DateTimeFilter, FloatFilter, IdFilter, StringFilter

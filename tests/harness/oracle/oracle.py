@@ -11,7 +11,6 @@ from functools import cached_property
 from itertools import pairwise
 from typing import Any, TypeAlias
 
-from engine.database.query.parameters import to_microseconds
 from engine.database.read.read_view import ReadView
 from engine.model.principal import Principal
 from engine.model.state import ItemState, RelationState
@@ -25,7 +24,7 @@ from memql.types.comparison import group_key, sort_key
 from memql.types.expression_types import ANY
 from memql.types.graph_values import Change, Datum, Node, Path, Relation
 from memql.types.plain_nodes import PLAIN_KIND
-from memql.types.values import instant
+from memql.types.values import instant, to_microseconds
 from tests.harness.oracle.valid_time import existence_start
 
 Row: TypeAlias = dict[Variable, Datum]

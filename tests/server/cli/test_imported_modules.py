@@ -99,9 +99,9 @@ def test_every_command_is_listed():
     assert listed == {name.split()[0] for _, name, _ in COMMANDS}
 
 
-@pytest.mark.parametrize("name", REQUESTS)
-def test_command_for_a_server_imports_no_engine(server, name):
-    arguments = [word.format(**server) for word in shlex.split(REQUESTS[name])]
+@pytest.mark.parametrize(("name", "words"), [*REQUESTS.items(), ("export", "{folder}/export.graphml")])
+def test_command_for_a_server_imports_no_engine(server, name, words):
+    arguments = [word.format(**server) for word in shlex.split(words)]
     command = [sys.executable, "-c", PROGRAM, *name.split(), *arguments, f"--data={server['folder'] / 'data'}"]
     # Only the shell reads its input.
     result = subprocess.run(command, cwd=ROOT, input="RETURN 1;\n", capture_output=True, text=True, check=False)
