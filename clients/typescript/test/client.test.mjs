@@ -154,6 +154,15 @@ test("an answer follows its context", async () => {
   await assert.rejects(user.ask("Which seat?"), InvalidInputError);
 });
 
+test("answers come newest first, also over several pages", async () => {
+  const user = db.user("many-answers");
+  const ids = [];
+  for (let number = 1; number <= 25; number++) ids.unshift(await user.recordAnswer(`Answer ${number}.`, []));
+  const listIds = async (options) => (await user.answers(options)).map((answer) => answer.id);
+  assert.deepEqual(await listIds(), ids);
+  assert.deepEqual(await listIds({ limit: 22 }), ids.slice(0, 22));
+});
+
 test("only what is new is added", async () => {
   const user = db.user("turns");
   for (const words of ["a b", "a b c d", "c d e", "a b c D", "a"]) await user.add(words.split(" "));

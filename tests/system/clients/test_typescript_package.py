@@ -61,7 +61,7 @@ def test_client_and_middleware(application):
         output = run(
             application, "node", "--test-reporter=tap", "client.test.mjs", DATA=str(db.path), CHAT=json.dumps(chat)
         )
-    assert "# pass 20\n" in output
+    assert "# pass 21\n" in output
 
 
 def test_own_tools(application):
