@@ -64,7 +64,7 @@ run_npm() { # $*: the arguments
 update_lock_file() { # $1: the file; then arguments for uv. Locked versions stay if they still meet the requirements.
     lock_file=$1
     shift
-    "$venv/bin/uv" pip compile "$@" --universal --python-version 3.11 --generate-hashes \
+    "$venv/bin/uv" pip compile "$@" --universal --python-version 3.14 --generate-hashes \
         --custom-compile-command "./run lock" --quiet --output-file "$lock_file" || exit 1
 }
 
