@@ -13,14 +13,14 @@ from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime
 from itertools import groupby
 from pathlib import Path
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 import memql
 from engine.memory.tracking.quantities import find_quantities, is_currency
 from memql.client import User
 
 MONTHS = Path(__file__).with_name("months")
-Month: TypeAlias = Mapping[datetime, Mapping[str, Any]]
+type Month = Mapping[datetime, Mapping[str, Any]]
 """The turns by their times."""
 
 

@@ -23,7 +23,7 @@ from functools import partial
 from itertools import product
 from pathlib import Path
 from statistics import mean
-from typing import Any, TypeAlias
+from typing import Any
 
 import memql
 from bench.contexts import record_history
@@ -33,8 +33,8 @@ from bench.harness.plain_sentences import PlainSentences, find_words
 from engine.memory.context.tokens import BYTES_PER_TOKEN
 from memql.client import Database
 
-Question: TypeAlias = Mapping[str, Any]
-Result: TypeAlias = dict[str, Any]
+Question = Mapping[str, Any]
+Result = dict[str, Any]
 
 BUDGETS, RANKS = (1_000, 3_000), (5, 10)
 _HITS, _MIN_WORDS, _QUOTED_SHARE, _WAIT_SECONDS = 100, 3, 0.8, 3_600

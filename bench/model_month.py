@@ -12,12 +12,12 @@ import time
 from collections.abc import Mapping
 from datetime import datetime, timedelta
 from pathlib import Path
-from typing import Any, TypeAlias
+from typing import Any
 
 import memql
 from memql.client import Database, User
 
-Month: TypeAlias = Mapping[str, Any]
+type Month = Mapping[str, Any]
 
 BUDGETS, NOW, TIMEOUT_SECONDS = (1_000, 500), datetime.fromisoformat("2026-07-01T12:00Z"), 3_000
 _WAITING = "MATCH (s:Stream) WHERE s.facts_read < s.consolidated RETURN s.id"

@@ -43,8 +43,8 @@ else:
 
 
 def compile(  # noqa: A001 (what it does, by its name)
-    text: str, catalog: "Catalog", statistics: "Statistics | None" = None
-) -> "CompiledQuery | Refusal":
+    text: str, catalog: Catalog, statistics: Statistics | None = None
+) -> CompiledQuery | Refusal:
     """Compile a query for a tenant with this catalog; return a refusal with all problems if it is invalid.
 
     The compiler is imported on the first call, so that programs which only use values start faster. The client's

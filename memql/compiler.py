@@ -3,7 +3,7 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from memql import ir
 from memql.binder.binder import bind
@@ -22,7 +22,7 @@ from memql.planner.required_columns import find_unread_scores, required_variable
 from memql.syntax import ast
 from memql.syntax.parser import parse_statement
 
-Store: TypeAlias = Literal["graph", "vectors", "texts"]
+Store = Literal["graph", "vectors", "texts"]
 
 
 _SIGNAL_STORES: Mapping[str, Store] = {"meaning": "vectors", "words": "texts"}

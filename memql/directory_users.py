@@ -107,5 +107,5 @@ def _is_file_at(path: Path, handle: int) -> bool:
     """Return whether a path still leads to an open file."""
     try:
         return os.path.samestat(path.stat(), os.fstat(handle))
-    except (FileNotFoundError, NotADirectoryError):
+    except FileNotFoundError, NotADirectoryError:
         return False

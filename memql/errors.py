@@ -24,7 +24,7 @@ class Span:
     def end(self) -> int:
         return self.start + self.length
 
-    def through(self, last: "Span") -> "Span":
+    def through(self, last: Span) -> Span:
         """Return the span from the start of this one to the end of `last`."""
         return Span(self.line, self.column, last.end - self.start, self.start)
 

@@ -6,7 +6,7 @@ variable in it. Null, three-valued logic, order and overflow follow the definiti
 
 from collections.abc import Callable, Iterable, Mapping
 from itertools import islice
-from typing import Any, TypeAlias
+from typing import Any
 
 from memql import ir
 from memql.errors import Problem, Span
@@ -33,10 +33,10 @@ from memql.types.comparison import (
 from memql.types.graph_values import Datum, GraphAccess, Node, Relation, node_property, relation_property
 from memql.types.temporal import TEMPORAL_TYPES, Duration, type_name
 
-Row: TypeAlias = tuple[Datum, ...]
-Slots: TypeAlias = Mapping[Variable, int]
+Row = tuple[Datum, ...]
+type Slots = Mapping[Variable, int]
 """The index of each variable in a row."""
-CompiledExpression: TypeAlias = Callable[[Row], Datum]
+type CompiledExpression = Callable[[Row], Datum]
 
 _CONTAINER_TYPES = frozenset({"any", "list", "map"})
 """Types of expressions whose value may be a list or a map."""

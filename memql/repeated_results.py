@@ -29,7 +29,7 @@ def reuse_result(
     def run(row: tuple[Datum, ...]) -> Datum:
         nonlocal last_inputs, last_result, may_change
         inputs = [row[place] for place in places]
-        if last_inputs is None or not all(map(is_, inputs, last_inputs)):
+        if last_inputs is None or not all(map(is_, inputs, last_inputs, strict=True)):
             last_result = compute(row)
             last_inputs = inputs
             may_change = None

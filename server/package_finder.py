@@ -16,7 +16,7 @@ _NAMES = ("engine", "server")
 class InstalledPackageFinder:
     """Finds the packages of a wheel. It is asked after Python's own finders."""
 
-    def find_spec(self, name: str, path: object = None, target: object = None) -> "ModuleSpec | None":
+    def find_spec(self, name: str, path: object = None, target: object = None) -> ModuleSpec | None:
         if name not in _NAMES:
             return None
         from importlib.machinery import PathFinder
@@ -32,7 +32,7 @@ class InstalledPackageFinder:
 class OwnFolderFinder:
     """Finds a program's folder that is before a clone on the path. It is asked before Python's own finders."""
 
-    def find_spec(self, name: str, path: object = None, target: object = None) -> "ModuleSpec | None":
+    def find_spec(self, name: str, path: object = None, target: object = None) -> ModuleSpec | None:
         if name not in _NAMES:
             return None
         from importlib.machinery import PathFinder

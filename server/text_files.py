@@ -57,7 +57,7 @@ class _Utf8Stream(io.RawIOBase):
     def readable(self) -> bool:
         return True
 
-    def readinto(self, buffer: "WriteableBuffer") -> int:
+    def readinto(self, buffer: WriteableBuffer) -> int:
         while not self._pending and not self._is_at_end:
             self._pending = self._convert_chunk()
         target = memoryview(buffer)

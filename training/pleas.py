@@ -12,7 +12,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
-from typing import Any, TypeAlias
+from typing import Any
 
 import numpy as np
 from scipy.optimize import minimize
@@ -46,7 +46,7 @@ _UNMARKED = 0.3
 _LOOK_ALIKE = 2
 """What a look-alike counts. In real chats, these are far more frequent than in the written ones."""
 
-Signals: TypeAlias = Mapping[str, float]
+Signals = Mapping[str, float]
 
 
 @dataclass(frozen=True)

@@ -1,9 +1,9 @@
 """Compare the nodes that a chat has filled with its right records."""
 
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
-Record: TypeAlias = Mapping[str, Any]
+Record = Mapping[str, Any]
 """It has an `id`, a `type`, and the acceptable forms of its `values` and of its `optional` ones."""
 
 

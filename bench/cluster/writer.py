@@ -42,7 +42,7 @@ class Writer:
         self._commands = cycle([_create_command(rng) for _ in range(DISTINCT_MEMORIES)])
 
     @classmethod
-    def open(cls, node: ManualNode, tenant: str, directory: Path) -> "Writer":
+    def open(cls, node: ManualNode, tenant: str, directory: Path) -> Writer:
         """Open the log of a tenant that this node owns."""
         directory.mkdir(parents=True)
         log = node.tenants.open_log(tenant, directory, node.tenants.clock)

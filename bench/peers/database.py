@@ -62,12 +62,12 @@ class MemoryDatabase(ABC):
         """Return the processes that work for this one."""
         return ()
 
-    def load_conversation(self, conversation: "Conversation") -> None:
+    def load_conversation(self, conversation: Conversation) -> None:
         """Add the messages of a conversation to the empty database."""
         texts = format_messages(conversation)
         self.load([Memory(number, text) for number, text in enumerate(texts)], self.embedder.embed(texts))
 
-    def find_messages(self, conversation: "Conversation", question: str) -> list[str]:
+    def find_messages(self, conversation: Conversation, question: str) -> list[str]:
         """Return the ids of the ten messages that answer a question best."""
         return [conversation.messages[number].id for number in self.search(question)]
 
@@ -91,7 +91,7 @@ class UserMemoryDatabase(MemoryDatabase):
         return self.search_as(SINGLE_USER, text)
 
 
-def format_messages(conversation: "Conversation") -> list[str]:
+def format_messages(conversation: Conversation) -> list[str]:
     """Return the messages as texts for a database that has no authors. Questions name the speakers, so with the names
     more is found, by words and by meaning."""
     return [f"{message.speaker}: {message.text}" for message in conversation.messages]
@@ -100,7 +100,7 @@ def format_messages(conversation: "Conversation") -> list[str]:
 T = TypeVar("T", int, tuple[int, int])
 
 
-def fuse_rankings(*rankings: Sequence[T]) -> dict[T, float]:
+def fuse_rankings[T: (int, tuple[int, int])](*rankings: Sequence[T]) -> dict[T, float]:
     """Combine rankings by reciprocal rank fusion with k = 60. Return the scores, best first."""
     scores: dict[T, float] = {}
     for ranking in rankings:

@@ -92,7 +92,7 @@ class MemQL(UserMemoryDatabase):
         )
         return [self._numbers[id_] for id_, _ in self._run(query, text=text)]
 
-    def load_conversation(self, conversation: "Conversation") -> None:
+    def load_conversation(self, conversation: Conversation) -> None:
         """Record the messages as events, from which MemQL derives the memories itself."""
         for session in sorted({message.session for message in conversation.messages}):
             events = tuple(
@@ -108,7 +108,7 @@ class MemQL(UserMemoryDatabase):
         options = ReadOptions(stores=("vectors", "texts"), at_least=receipt.position, wait_for_memories=True)
         unwrap(self._tenant.read_sync(lambda _: None, _ADMIN, options))
 
-    def find_messages(self, conversation: "Conversation", question: str) -> list[str]:
+    def find_messages(self, conversation: Conversation, question: str) -> list[str]:
         query = f"{_SEARCH} LIMIT {RESULT_COUNT} MATCH (m)-[:DERIVED_FROM]->(e:Event) RETURN e.external_key"
         return [key for (key,) in self._run(query, text=question)]
 

@@ -72,7 +72,7 @@ class SampleMemories:
     @classmethod
     def create(
         cls, load_count: int, write_count: int, embed: Callable[[Sequence[str]], NDArray[np.float32]]
-    ) -> "SampleMemories":
+    ) -> SampleMemories:
         rng = np.random.default_rng(11)
 
         def pick(values: Sequence[str]) -> str:
@@ -90,7 +90,7 @@ class SampleMemories:
         vectors = embed([*(memory.text for memory in memories), *questions])
         return cls(memories, load_count, questions, vectors)
 
-    def divide_among_users(self) -> "SampleMemories":
+    def divide_among_users(self) -> SampleMemories:
         """Return the same texts without links, as the memories of `USER_COUNT` users who write in turns."""
         return replace(
             self, memories=[Memory(each.number, each.text, (), name_user(each.number)) for each in self.memories]
@@ -103,7 +103,7 @@ class SampleMemories:
         np.save(directory / "vectors.npy", self.vectors)
 
     @classmethod
-    def read(cls, directory: Path) -> "SampleMemories":
+    def read(cls, directory: Path) -> SampleMemories:
         content: dict[str, Any] = json.loads((directory / "memories.json").read_text())
         memories = [
             Memory(number, text, [(target, weight) for target, weight in links])
@@ -128,7 +128,7 @@ class PrecomputedEmbedder:
         self.width = vectors.shape[1]
 
     @classmethod
-    def of_sample(cls, sample: SampleMemories) -> "PrecomputedEmbedder":
+    def of_sample(cls, sample: SampleMemories) -> PrecomputedEmbedder:
         return cls([*(memory.text for memory in sample.memories), *sample.questions], sample.vectors)
 
     def __contains__(self, text: str) -> bool:

@@ -28,7 +28,7 @@ class System:
     def version(self) -> str:
         return importlib.metadata.version(self.distribution) if self.distribution else ""
 
-    def load_adapter(self) -> "type[MemoryDatabase]":
+    def load_adapter(self) -> type[MemoryDatabase]:
         module, _, name = self.adapter.partition(":")
         return cast("type[MemoryDatabase]", getattr(importlib.import_module(f"bench.peers.{module}"), name))
 

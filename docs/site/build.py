@@ -13,7 +13,6 @@ import sys
 import time
 from collections.abc import Iterator, Sequence
 from pathlib import Path
-from typing import TypeAlias
 from urllib.parse import unquote, urlsplit
 
 from markdown_it import MarkdownIt
@@ -33,7 +32,7 @@ CONTENTS = re.compile(r"<!-- generated: contents -->.*?<!-- end -->\n", re.DOTAL
 """The theme shows the contents of a page beside it."""
 MARKDOWN = MarkdownIt("commonmark").enable(["table", "strikethrough"])
 
-Navigation: TypeAlias = "dict[str, str | Navigation]"
+type Navigation = "dict[str, str | Navigation]"
 """The page or the group that each title stands for."""
 
 

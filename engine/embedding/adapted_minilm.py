@@ -36,7 +36,7 @@ def open_reader(
 class AdaptedMiniLM:
     """Implements the reader's `Encoder`. Safe for any thread."""
 
-    def __init__(self, session: "InferenceSession", tokenize: Tokenize) -> None:
+    def __init__(self, session: InferenceSession, tokenize: Tokenize) -> None:
         self._session, self._tokenize = session, tokenize
 
     @classmethod
@@ -47,7 +47,7 @@ class AdaptedMiniLM:
         arrays: Mapping[str, Vectors],
         digest: str,
         embedder: MiniLM | None = None,
-    ) -> "AdaptedMiniLM | Refusal":
+    ) -> AdaptedMiniLM | Refusal:
         """Return the model, or why the published files in this directory can't be used."""
         has_same_files = embedder is not None and embedder.directory == directory and embedder.published == ENGLISH
         shared_tokenize = embedder.load_tokenizer() if embedder and has_same_files else None
@@ -57,7 +57,7 @@ class AdaptedMiniLM:
         try:
             tokenize = shared_tokenize or minilm.load_tokenizer(directory / VOCABULARY)
 
-            def open_model(is_quantized: bool) -> "AdaptedMiniLM":
+            def open_model(is_quantized: bool) -> AdaptedMiniLM:
                 adapter = Adapter(arrays, digest)
                 return cls(
                     minilm.open_session(directory, ENGLISH, tokenize, adapter, is_quantized=is_quantized), tokenize

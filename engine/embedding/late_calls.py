@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import Future
 from contextlib import contextmanager
 from dataclasses import dataclass
-from typing import Generic, TypeVar
+from typing import TypeVar
 
 from engine.runtime.clock import Clock
 from memql.errors import Refusal, unavailable
@@ -24,7 +24,7 @@ _SHORT_CALL_CHARACTERS = 5_000
 
 
 @dataclass(frozen=True, slots=True)
-class TimedCall(Generic[T]):
+class TimedCall[T]:
     """A call on its own thread, and the monotonic time until which reads wait for it."""
 
     future: Future[T | Refusal]

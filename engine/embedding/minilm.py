@@ -134,7 +134,7 @@ class MiniLM:
     def calibrate(self) -> Calibration:
         return self.published.calibration
 
-    def _load(self) -> "_LoadedModel | Refusal":
+    def _load(self) -> _LoadedModel | Refusal:
         if self._loaded:
             return self._loaded
         with self._lock:
@@ -152,7 +152,7 @@ class MiniLM:
 class _LoadedModel:
     """The model in memory. Its word embeddings are mapped from the file."""
 
-    def __init__(self, session: "InferenceSession", tokenize: Tokenize, is_quantized: bool, threads: int) -> None:
+    def __init__(self, session: InferenceSession, tokenize: Tokenize, is_quantized: bool, threads: int) -> None:
         self.is_quantized = is_quantized
         self._threads = threads
         self._session = session
@@ -209,7 +209,7 @@ def _truncate(text: str) -> str:
 
 def _load_model(
     directory: Path, threads: int, published: PublishedModel, precision: Precision
-) -> "_LoadedModel | Refusal":
+) -> _LoadedModel | Refusal:
     if refusal := check_installation(directory, published):
         return refusal
     if precision == "auto" and published.keeps_recall_in_8_bits and has_fast_integer_products():
@@ -227,7 +227,7 @@ def has_fast_integer_products() -> bool:
 
 def _open_model(
     directory: Path, threads: int, published: PublishedModel, *, is_quantized: bool
-) -> "_LoadedModel | Refusal":
+) -> _LoadedModel | Refusal:
     try:
         tokenize = load_tokenizer(directory / VOCABULARY)
         session = open_session(directory, published, tokenize, is_quantized=is_quantized)
@@ -240,7 +240,7 @@ def _open_model(
 def open_session(
     directory: Path, published: PublishedModel, tokenize: Tokenize, adapter: minilm_onnx.Adapter | None = None,
     *, is_quantized: bool,
-) -> "InferenceSession":  # fmt: skip
+) -> InferenceSession:  # fmt: skip
     """Return a session of ONNX Runtime for the weights in a directory. Raise whatever that package raises."""
     # ONNX Runtime doesn't follow links out of the given folder, and model hubs store files as links.
     weights = (directory / WEIGHTS).resolve()
@@ -269,7 +269,7 @@ def _prepare_quantized_graph(
     return graph
 
 
-def _create_session(graph: minilm_onnx.Graph, folder: Path) -> "InferenceSession":
+def _create_session(graph: minilm_onnx.Graph, folder: Path) -> InferenceSession:
     # Otherwise ONNX Runtime stores an id of this machine, and reports its use to its makers.
     os.environ.setdefault("ORT_DISABLE_TELEMETRY", "1")
     import onnxruntime

@@ -19,14 +19,14 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
-from typing import Any, TypeAlias
+from typing import Any
 
 from engine.embedding.minilm import MiniLM, check_digest, check_files, check_installation
 from engine.embedding.minilm_models import ENGLISH, MODELS, VOCABULARY, WEIGHTS, PublishedFile, PublishedModel
 from engine.runtime.durable_files import sync_directory, sync_handle
 from memql.errors import Refusal, unavailable
 
-ProgressCallback: TypeAlias = Callable[[str, int, int], None]
+ProgressCallback = Callable[[str, int, int], None]
 """Called with the current step, and the number of bytes done and in total; both are 0 if unknown."""
 
 CHUNK = 1 << 20

@@ -48,7 +48,7 @@ class Graph:
         return marshal.dumps((self.serialized, matrices))
 
     @classmethod
-    def from_bytes(cls, content: bytes) -> "Graph":
+    def from_bytes(cls, content: bytes) -> Graph:
         serialized, matrices = marshal.loads(content)
         return cls(
             serialized, {name: np.frombuffer(data, np.int8).reshape(shape) for name, (shape, data) in matrices.items()}
@@ -174,12 +174,12 @@ class _GraphBuilder:
 
     # ONNX messages. The numbers are those of the protobuf fields.
 
-    def _op(self, kind: str, out: str, *inputs: str, **attributes: "int | float | tuple[int, ...]") -> str:
+    def _op(self, kind: str, out: str, *inputs: str, **attributes: int | float | tuple[int, ...]) -> str:
         self._add_node(kind, (out,), *inputs, **attributes)
         return out
 
     def _add_node(
-        self, kind: str, outputs: tuple[str, ...], *inputs: str, **attributes: "int | float | tuple[int, ...]"
+        self, kind: str, outputs: tuple[str, ...], *inputs: str, **attributes: int | float | tuple[int, ...]
     ) -> None:
         """`kind` is an operator, after its domain if it isn't a standard one. An empty input is one that is omitted."""
         domain, _, operator = kind.rpartition(".")
@@ -205,7 +205,7 @@ class _GraphBuilder:
     def _floats(self, name: str, values: NDArray[np.float32]) -> str:
         return self._constant(name, FLOAT, values.shape, values.tobytes())
 
-    def _external(self, name: str, kind: int, shape: "tuple[int, ...] | list[int]", location: Mapping[str, str]) -> str:
+    def _external(self, name: str, kind: int, shape: tuple[int, ...] | list[int], location: Mapping[str, str]) -> str:
         entries = b"".join(_message(13, _text(1, key) + _text(2, value)) for key, value in location.items())
         self._constants.append(_tensor(name, kind, shape) + entries + _integer(14, 1))
         return name
@@ -282,7 +282,7 @@ class _QuantizedGraphBuilder(_GraphBuilder):
         return np.concatenate([self._read_weight(name) for name in names])
 
 
-def _tensor(name: str, kind: int, shape: "tuple[int, ...] | list[int]") -> bytes:
+def _tensor(name: str, kind: int, shape: tuple[int, ...] | list[int]) -> bytes:
     return b"".join(_integer(1, length) for length in shape) + _integer(2, kind) + _text(8, name)
 
 
@@ -294,7 +294,7 @@ def _value_info(name: str, kind: int, *lengths: int | str) -> bytes:
     return _text(1, name) + _message(2, _message(1, _integer(1, kind) + _message(2, shape)))
 
 
-def _attribute(name: str, value: "int | float | tuple[int, ...]") -> bytes:
+def _attribute(name: str, value: int | float | tuple[int, ...]) -> bytes:
     match value:
         case tuple():
             return _text(1, name) + b"".join(_integer(8, item) for item in value) + _integer(20, 7)

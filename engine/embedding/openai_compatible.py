@@ -353,7 +353,7 @@ def _parse_response(body: bytes, count: int, width: int, estimate: int) -> tuple
         )
     try:
         numbers = np.array(rows, np.float64)
-    except (ValueError, TypeError, OverflowError):
+    except ValueError, TypeError, OverflowError:
         return _invalid_response("has vectors that contain something other than numbers")
     with np.errstate(over="ignore", invalid="ignore"):
         lengths = np.linalg.norm(numbers, axis=1, keepdims=True)

@@ -2,7 +2,6 @@
 
 from collections.abc import Iterator, Mapping, Sequence, Set
 from concurrent.futures import ThreadPoolExecutor
-from typing import TypeAlias
 
 import numpy as np
 
@@ -28,11 +27,11 @@ _MIN_LOG_CHARACTERS = 1_000
 _COMPARED_LOG_PASSAGES = 64
 """The last different passages of a log with which the next one is compared."""
 
-Sentences: TypeAlias = Mapping[str, list[Span]]
+type Sentences = Mapping[str, list[Span]]
 """For each text that a person has said, the sentences that get vectors of their own."""
-Passages: TypeAlias = dict[str, bytes]
+type Passages = dict[str, bytes]
 """The vectors of passages, by what is embedded for them."""
-_Plan: TypeAlias = list[tuple[Span, str]]
+type _Plan = list[tuple[Span, str]]
 """The passages of a text, each with what is embedded for it."""
 
 

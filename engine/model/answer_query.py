@@ -36,7 +36,7 @@ class AnswerQuery(BaseModel):
     unlinked_labels: list[str]
     """Those of the nodes beyond `MAX_LINKED_NODES`. The rows may have a value of any node with one of them."""
 
-    def before(self, position: int) -> "AnswerQuery":
+    def before(self, position: int) -> AnswerQuery:
         """Return it for an answer that was recorded at a position. A split of the tenant numbers its records anew."""
         return self.model_copy(update={"position": min(self.position, position)})
 

@@ -5,7 +5,6 @@ Their values were checked for all rows at once. They become the same events as t
 
 from collections.abc import Iterable, Sequence, Set
 from dataclasses import dataclass
-from typing import TypeAlias
 
 from memql.catalog.catalog import Catalog
 from memql.types.values import Value, convert_value
@@ -19,7 +18,7 @@ class NewNode:
     properties: dict[str, Value]
 
 
-End: TypeAlias = NewNode | int
+type End = NewNode | int
 """A new node, or the root of a stored one."""
 
 
@@ -38,7 +37,7 @@ class NewRelation:
         return number if isinstance(number, float) else 1.0
 
 
-NewRow: TypeAlias = NewNode | NewRelation
+NewRow = NewNode | NewRelation
 
 
 @dataclass(frozen=True, slots=True)

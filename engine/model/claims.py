@@ -12,7 +12,7 @@ key when a person confirms it, which is the only way in which a claim changes.
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Literal, NamedTuple, TypeAlias, cast
+from typing import Literal, NamedTuple, cast
 
 import orjson
 
@@ -24,10 +24,10 @@ SUBJECT, OBJECT = "SUBJECT", "OBJECT"
 APPLIED, OVERRULED = 1.0, 0.0
 _NAME_KEY_PARTS = 3
 
-Category: TypeAlias = Literal["name", "alias", "value", "member", "relation", "end"]
+type Category = Literal["name", "alias", "value", "member", "relation", "end"]
 """A sentence names a thing, gives it another name too, tells a value, a member of a list or a relation, or says that
 the thing is gone. A new name in place of the old one is a value."""
-Doubt: TypeAlias = Literal["value", "name", "ambiguous", "taken"]
+type Doubt = Literal["value", "name", "ambiguous", "taken"]
 """Its sentence doesn't confirm the value or the name; the name may mean other nodes; or only one node may have it."""
 
 

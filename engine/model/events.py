@@ -7,7 +7,7 @@ instead of 0.5 µs), and an import or a rebuild creates one for every item.
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
 from types import MappingProxyType
-from typing import ClassVar, TypeAlias, get_args
+from typing import ClassVar, get_args
 
 from memql.catalog.catalog import Catalog
 from memql.catalog.indexes import IndexDefinition, IndexType
@@ -34,7 +34,7 @@ class Vector:
         """The number of dimensions."""
         return len(self.data) // 4 // max(1, len(self.passages))
 
-    def split_sentences(self) -> "tuple[Vector, Vector | None]":
+    def split_sentences(self) -> tuple[Vector, Vector | None]:
         """Return the vectors that cover the text, and those of single sentences if it has any. These are further
         passages after the one with which the text ends."""
         ends = [end for _, end in self.passages]
@@ -288,7 +288,7 @@ class TenantConfigured:
     unread_tools: tuple[str, ...] = ()
 
     @classmethod
-    def from_settings(cls, settings: TenantSettings) -> "TenantConfigured":
+    def from_settings(cls, settings: TenantSettings) -> TenantConfigured:
         return cls(*(getattr(settings, name) for name in cls.__slots__))
 
     @property
@@ -382,7 +382,7 @@ class DependentsFollowed:
     roots: tuple[int, ...]
 
 
-Event: TypeAlias = (
+Event = (
     ItemRecorded | VectorRecorded | ItemRetired | ItemErased | VersionsErased | RelationRecorded | RelationRetired
     | RelationsErased | KindDeclared | RelationKindDeclared | PropertyDeclared | LabelDeclared | PredicateDeclared
     | IndexDeclared | IndexDropped | CatalogSet | StateFolded | StatementExecuted | RecordUndone | LossAccepted

@@ -1,7 +1,6 @@
 """Where an instruction or a decision holds: in the project, or for the agent, that its message's metadata names."""
 
 from collections.abc import Mapping, Sequence
-from typing import TypeAlias
 
 from engine.model.documents import read_metadata
 from engine.model.state import ItemState
@@ -10,7 +9,7 @@ from memql.types.values import Value
 SCOPE_KEYS = ("project", "agent", "agent_id", "app_id")
 SCOPED_PREDICATES = ("rule", "uses")
 
-RequestedScope: TypeAlias = Mapping[str, Sequence[Value]]
+RequestedScope = Mapping[str, Sequence[Value]]
 """The values that the filter of a request allows for some of the `SCOPE_KEYS`."""
 
 

@@ -11,7 +11,7 @@ import struct
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cache
-from typing import Any, TypeAlias
+from typing import Any
 
 import orjson
 from pydantic import TypeAdapter
@@ -534,7 +534,7 @@ def mark_missing_content(stored_record: StoredRecord, drop_damaged: bool = False
                 frames.append(struct.pack("<I", ERASED_LENGTH))
             else:
                 frames += (struct.pack("<I", len(content)), salt, content)
-    except (ValueError, struct.error):
+    except ValueError, struct.error:
         if not drop_damaged:
             return None
         frame_count = len(_frame_digests(orjson.loads(stored_record.header)))
@@ -542,7 +542,7 @@ def mark_missing_content(stored_record: StoredRecord, drop_damaged: bool = False
     return replace(stored_record, frames=b"".join(frames)) if is_incomplete else None
 
 
-Upgrade: TypeAlias = Callable[[dict[str, Any]], dict[str, Any]]
+Upgrade = Callable[[dict[str, Any]], dict[str, Any]]
 
 UPGRADES: Mapping[int, Upgrade] = dict.fromkeys(range(1, RECORD_VERSION), lambda header: header)
 """Functions that convert the header of a record of version n to version n + 1. They run when a record is read; the
@@ -628,7 +628,7 @@ class Receipt:
         }
         return [items[id_] for id_ in self.ids] if items.keys() >= set(self.ids) else None
 
-    def select(self, ids: tuple[str, ...]) -> "Receipt":
+    def select(self, ids: tuple[str, ...]) -> Receipt:
         """Return the receipt for some of its ids."""
         return replace(self, ids=ids, unchanged_ids=tuple(id_ for id_ in self.unchanged_ids if id_ in ids))
 

@@ -78,12 +78,12 @@ def _take_members(events: Sequence[Any]) -> Sequence[RelationRecorded]:
     return events[: row - first.row]
 
 
-def collapse_column(values: list[T]) -> list[T]:
+def collapse_column[T](values: list[T]) -> list[T]:
     """Return only the first value if all are the same. Zeros are kept, since they are equal whatever their sign."""
     return values[:1] if values[0] and values.count(values[0]) == len(values) else values
 
 
-def expand_column(values: list[T], count: int) -> list[T]:
+def expand_column[T](values: list[T], count: int) -> list[T]:
     return values * count if len(values) == 1 else values
 
 

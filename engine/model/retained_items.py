@@ -1,8 +1,8 @@
 """What an erasure leaves, although it may repeat what is erased."""
 
-from typing import Literal, NamedTuple, TypeAlias
+from typing import Literal, NamedTuple
 
-RetentionCause: TypeAlias = Literal["other_sources", "not_permitted", "source"]
+type RetentionCause = Literal["other_sources", "not_permitted", "source"]
 """Why an item stays: it was also derived from others, the principal may not erase it, or a selected item was derived
 from it or has replaced it."""
 

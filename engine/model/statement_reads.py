@@ -6,13 +6,13 @@ the committer, which compares them with the records that have come between (`dec
 
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
-from typing import Literal, NamedTuple, TypeAlias
+from typing import Literal, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
 
-Numbers: TypeAlias = NDArray[np.int64]
-Direction: TypeAlias = Literal["out", "in", "any"]
+Numbers = NDArray[np.int64]
+Direction = Literal["out", "in", "any"]
 
 _MAX_UNSORTED = 2**20
 """Numbers that a set keeps with their duplicates. A traversal reaches the same nodes many times."""

@@ -1,11 +1,11 @@
 """The tasks, goals, amounts, threads and statements that consolidation tracks in a person's messages, as items."""
 
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from engine.model.state import ItemState
 from memql.catalog.kinds import TRACKED_CATEGORIES, WORK_KINDS
 
-Sort: TypeAlias = Literal["task", "goal", "amount", "thread", "statement"]
+Sort = Literal["task", "goal", "amount", "thread", "statement"]
 TRACKED_KINDS = (*WORK_KINDS, "Insight")
 METHOD = "extractive"
 """The property `method` of a tracked item, by which queries tell it from what a person or a program wrote."""

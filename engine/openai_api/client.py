@@ -96,7 +96,7 @@ class ApiClient:
         pause = self._breaker.pause()
         return pause.refusal if pause else None
 
-    def load(self) -> "OpenAI | Failure":
+    def load(self) -> OpenAI | Failure:
         """Load the package and return its client. This sends no request."""
         if not (self._key.isascii() and self._key.isprintable()):
             what = f"the key of the {self._names.title} has a character that can't be sent"
@@ -240,7 +240,7 @@ class ApiClient:
         what = f"the {self._names.title} is no longer used, since the process ends"
         return Failure(self._names.problem("CLOSED", what, "repeat the request after the next start"), is_billed=True)
 
-    def _request(self, client: "OpenAI", send: Send, max_bytes: int, deadline: float) -> bytes | ServiceError | Failure:
+    def _request(self, client: OpenAI, send: Send, max_bytes: int, deadline: float) -> bytes | ServiceError | Failure:
         import openai
 
         # Without a key there is no Authorization header, and OpenAI's settings in the environment go to OpenAI only.
@@ -263,7 +263,7 @@ class ApiClient:
             hint = f"check the network and `{self._names.table}.base_url`"
             return Failure(self._names.problem("UNREACHABLE", what, hint), can_retry=True)
 
-    def _read_body(self, response: "APIResponse[Any]", max_bytes: int, deadline: float) -> bytes | Failure:
+    def _read_body(self, response: APIResponse[Any], max_bytes: int, deadline: float) -> bytes | Failure:
         """Return the complete response, or a failure if it is too long or takes too long."""
         body = bytearray()
         try:

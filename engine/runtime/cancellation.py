@@ -91,12 +91,12 @@ def current_cancellation() -> Cancellation:
     return _CURRENT.get() or Cancellation()
 
 
-def start_in_thread(function: Callable[[], T]) -> "asyncio.Future[T]":
+def start_in_thread[T](function: Callable[[], T]) -> asyncio.Future[T]:
     """Start `function` in a thread, with the cancellation that applies here. Its end is that of the future."""
     return asyncio.get_running_loop().run_in_executor(None, contextvars.copy_context().run, function)
 
 
-async def run_in_thread(function: Callable[[], T]) -> T:
+async def run_in_thread[T](function: Callable[[], T]) -> T:
     """Run `function` in a thread and return its result. If the task is cancelled, cancel the work and wait for its end,
     so that it uses no resources after the caller continues."""
     with Cancellation().activate() as cancellation:

@@ -35,7 +35,7 @@ _MAX_WAIT_SECONDS = {Priority.CHAT: 0.1, Priority.IMPORT: 0.5, Priority.INSIGHTS
 class Turn:
     """A turn of a worker, with the time for which it may still give way. Threads that help with it share it."""
 
-    priorities: "Priorities | None" = None
+    priorities: Priorities | None = None
     priority: Priority = Priority.CONTEXT
     wait_seconds: float = 0.0
 

@@ -22,7 +22,7 @@ class RefusedError(Exception):
         self.refusal = refusal
 
 
-def unwrap(result: T | Refusal) -> T:
+def unwrap[T](result: T | Refusal) -> T:
     """Return the result, or raise `RefusedError` if it is a refusal."""
     if isinstance(result, Refusal):
         raise RefusedError(result)

@@ -13,6 +13,6 @@ def parse_retry_after(value: str, clock: Clock, max_seconds: float) -> float:
     except ValueError:
         try:
             seconds = parsedate_to_datetime(value).timestamp() - clock.now() / 1e6
-        except (ValueError, OverflowError):
+        except ValueError, OverflowError:
             return 0.0
     return min(seconds, max_seconds) if math.isfinite(seconds) and seconds > 0 else 0.0

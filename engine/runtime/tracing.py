@@ -7,14 +7,14 @@ exception they have only its type.
 from collections.abc import Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from contextvars import ContextVar
-from typing import TYPE_CHECKING, Any, TypeAlias
+from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
     from opentelemetry.trace import Span, Tracer
 
-Attributes: TypeAlias = Mapping[str, str | int | float | bool]
+type Attributes = Mapping[str, str | int | float | bool]
 
-_CURRENT: "ContextVar[tuple[Tracer, Span] | None]" = ContextVar("span", default=None)
+_CURRENT: ContextVar[tuple[Tracer, Span] | None] = ContextVar("span", default=None)
 _NO_SPAN = nullcontext()
 
 
@@ -45,7 +45,7 @@ def trace_model(
 
 
 @contextmanager
-def activate(tracer: "Tracer", span: "Span") -> Iterator[None]:
+def activate(tracer: Tracer, span: Span) -> Iterator[None]:
     """Make a span the parent of those that the block records, and end it afterwards."""
     previous = _CURRENT.get()
     _CURRENT.set((tracer, span))
@@ -59,7 +59,7 @@ def activate(tracer: "Tracer", span: "Span") -> Iterator[None]:
         span.end()
 
 
-def current_span() -> "Span | None":
+def current_span() -> Span | None:
     current = _CURRENT.get()
     return None if current is None else current[1]
 

@@ -207,7 +207,7 @@ class Readiness:
     def memory_progress(
         self, position: int, wait_ms: int | None = None, awaited: AwaitedEvents | None = None, *,
         skips_mentions: bool = False, awaits_deferred: bool = False, deferred_owners: Set[str] | None = None,
-    ) -> "MemoryProgress":  # fmt: skip
+    ) -> MemoryProgress:  # fmt: skip
         """Return the progress of the memories of the awaited events, or else of all, up to `position`. With
         `awaits_deferred`, it includes the deferred sections of `deferred_owners`, or else all, with their vectors.
         Raise `RefusedError` if consolidation is off, or if another process makes the memories."""

@@ -599,7 +599,7 @@ class Tenant:
 
     # Subscriptions
 
-    async def feed(self, after: int | None = None) -> AsyncGenerator[Record | Refusal, None]:
+    async def feed(self, after: int | None = None) -> AsyncGenerator[Record | Refusal]:
         """Yield the records after a position (default: only new ones), in order and without erased content, until the
         tenant closes. After an error the last value is a refusal."""
         position = self.record_feed.position if after is None else after

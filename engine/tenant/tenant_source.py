@@ -5,7 +5,7 @@ import shutil
 import threading
 from collections.abc import Callable, Mapping
 from pathlib import Path
-from typing import Protocol, TypeAlias
+from typing import Protocol
 
 from engine.database.journal.commit_witness import read_witness
 from engine.database.journal.item_index import ItemIndex
@@ -30,7 +30,7 @@ TRASH = "deleted"
 """The folder of a data directory whose content is deleted at the next start."""
 _CREATION_LOCK = threading.Lock()
 
-OpenedLog: TypeAlias = tuple[RecordLog, ItemIndex] | JournalDamage | Refusal
+type OpenedLog = tuple[RecordLog, ItemIndex] | JournalDamage | Refusal
 """A log that this process may write, with the index over its records; or why it may not."""
 
 

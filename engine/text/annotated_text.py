@@ -54,7 +54,7 @@ class AnnotatedText:
         self.annotation, self.offset = annotation, offset
 
     @cached_property
-    def sentences(self) -> "Sequence[AnnotatedSentence]":
+    def sentences(self) -> Sequence[AnnotatedSentence]:
         """The sentences of which something is left after cleaning."""
         return [AnnotatedSentence(self, number, *part) for number, part in enumerate(self._split())]
 
@@ -105,7 +105,7 @@ class AnnotatedText:
             if sentence.start in vectors:
                 sentence.labels = classifier.classify(sentence.text, vectors[sentence.start])
 
-    def shorten(self, characters: int) -> "AnnotatedText":
+    def shorten(self, characters: int) -> AnnotatedText:
         """Return the start of a longer text, or else this one."""
         if len(self.text) <= characters:
             return self

@@ -21,7 +21,7 @@ def read_attachments(event: ItemState) -> list[Attachment]:
         return []
     try:
         message = json.loads(payload)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return []
     return find_attachments(read_fields(message)) if isinstance(message, dict) else []
 

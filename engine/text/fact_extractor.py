@@ -2,7 +2,7 @@
 
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Protocol, TypeAlias
+from typing import Protocol
 
 from engine.model.commands import EndedFact
 from engine.model.state import ItemState
@@ -13,7 +13,7 @@ from memql.errors import Problem, Refusal
 CONTEXT_EVENTS = 8
 """Events before the first new one of a stream that an extractor receives with it."""
 
-Messages: TypeAlias = Mapping[str, AnnotatedText]
+Messages = Mapping[str, AnnotatedText]
 """The texts of events with what is known of them, by the ids of the events."""
 NO_MESSAGES: Messages = {}
 
@@ -78,7 +78,7 @@ class ModelUsage:
     input_tokens: int = 0
     output_tokens: int = 0
 
-    def __add__(self, other: "ModelUsage") -> "ModelUsage":
+    def __add__(self, other: ModelUsage) -> ModelUsage:
         return ModelUsage(
             self.calls + other.calls,
             self.input_tokens + other.input_tokens,
@@ -123,6 +123,6 @@ class FactExtractor(Protocol):
         """
         ...
 
-    def limit_calls(self, max_calls: int) -> "FactExtractor":
+    def limit_calls(self, max_calls: int) -> FactExtractor:
         """Return this extractor for a run that may call a model at most this often. Further calls are refused."""
         ...

@@ -72,7 +72,7 @@ class _SurfaceForm:
     entity: EntityRef
     _split_name: Name | None = None
 
-    def locate(self, text: NamingText, first: int) -> "_Occurrence | None":
+    def locate(self, text: NamingText, first: int) -> _Occurrence | None:
         """Return the occurrence of the name from the word with the index `first` on, if there is one."""
         end = first + len(self.keys)
         if text.keys[first:end] != self.keys:

@@ -38,7 +38,7 @@ class Address:
     query: str = ""
 
     @classmethod
-    def parse(cls, text: str) -> "Address":
+    def parse(cls, text: str) -> Address:
         """Return the address in the key or the source of a document."""
         if (scheme := _SCHEME.match(text)) is None:
             return cls("", _normalize(text))
@@ -46,7 +46,7 @@ class Address:
         host, _, path = location.partition("/")
         return cls(host.lower(), _normalize(_decode(path)), query)
 
-    def join(self, target: str) -> "Address":
+    def join(self, target: str) -> Address:
         """Return where a link without its fragment leads from this address."""
         if _SCHEME.match(target):
             return Address.parse(target)
@@ -108,7 +108,7 @@ class Destination:
     site_addresses: Sequence[Address] = ()
 
     @classmethod
-    def create(cls, link: TextLink, source: DocumentNames) -> "Destination":
+    def create(cls, link: TextLink, source: DocumentNames) -> Destination:
         name, _, fragment = link.target.partition("#")
         name, fragment = name.strip(), _decode(fragment.rpartition("#")[2])
         escaped = name.replace("?", "%3F") if link.is_wiki else name

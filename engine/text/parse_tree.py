@@ -25,7 +25,7 @@ class Token:
     head: int
     first: int
     last: int
-    children: list["Token"] = field(default_factory=list, repr=False)
+    children: list[Token] = field(default_factory=list, repr=False)
     is_name_part: bool = False
     """Whether it is in a person's name although it looks like a verb, as in "Ann May"."""
 
@@ -49,14 +49,14 @@ class Token:
     def is_verb(self) -> bool:
         return self.pos in ("VERB", "AUX")
 
-    def child(self, *dependencies: str) -> "Token | None":
+    def child(self, *dependencies: str) -> Token | None:
         """Return the first token that depends on this one in one of these ways."""
         return next((child for child in self.children if child.dep in dependencies), None)
 
-    def find_children(self, *dependencies: str) -> list["Token"]:
+    def find_children(self, *dependencies: str) -> list[Token]:
         return [child for child in self.children if child.dep in dependencies]
 
-    def covers(self, other: "Token") -> bool:
+    def covers(self, other: Token) -> bool:
         """Return whether the other token is in the phrase of this one."""
         return self.first <= other.index <= self.last
 

@@ -3,11 +3,10 @@
 import re
 from collections.abc import Callable, Iterator, Sequence
 from itertools import pairwise
-from typing import TypeAlias
 
-Span: TypeAlias = tuple[int, int]
+Span = tuple[int, int]
 """The characters of a part of a text: the first, and the one after the last."""
-TokenCounter: TypeAlias = Callable[[Sequence[str]], Sequence[int]]
+type TokenCounter = Callable[[Sequence[str]], Sequence[int]]
 """Returns the number of tokens of each text."""
 
 PASSAGE_TOKENS = 128

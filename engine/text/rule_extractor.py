@@ -40,7 +40,7 @@ class RuleFactExtractor:
                     facts += _read_event(event, speech, context)
         return Extraction(tuple(facts))
 
-    def limit_calls(self, max_calls: int) -> "RuleFactExtractor":
+    def limit_calls(self, max_calls: int) -> RuleFactExtractor:
         """Return this extractor, which calls no model."""
         return self
 

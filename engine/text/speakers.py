@@ -140,7 +140,7 @@ def _read_mark(properties: Mapping[str, Value]) -> object:
 def _read_message(properties: Mapping[str, Value]) -> dict[str, object] | None:
     try:
         message = json.loads(str(properties.get("payload", "{}")))
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
     return message if isinstance(message, dict) else None
 

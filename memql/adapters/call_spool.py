@@ -47,7 +47,7 @@ class SpooledCall:
 def load_state(session: str) -> SessionState:
     try:
         return SessionState(**json.loads((_find_folder("sessions") / _to_name(session)).read_bytes()))
-    except (OSError, RuntimeError, ValueError, TypeError):  # It is only a cache.
+    except OSError, RuntimeError, ValueError, TypeError:  # It is only a cache.
         return SessionState()
 
 

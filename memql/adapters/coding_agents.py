@@ -396,7 +396,7 @@ def run_hook(arguments: Sequence[str]) -> None:
         event = HookEvent.parse(json.loads(event_json))
         if event and event.call:
             spool_call(_name_destination(event, options), event.call)
-    except (ValueError, AttributeError, LookupError, TypeError, RecursionError):
+    except ValueError, AttributeError, LookupError, TypeError, RecursionError:
         sys.exit("memql hook: the input is not the JSON of a hook event; `--print-settings` shows how to set it up")
     except OSError as error:
         sys.exit(f"memql hook: a command can't be noted: {error}; set XDG_CACHE_HOME to a writable folder")

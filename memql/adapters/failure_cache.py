@@ -37,7 +37,7 @@ def find_file(session: str) -> Path:
 def load_failures(path: Path) -> list[Failure]:
     try:
         failures = [Failure(**fields) for fields in json.loads(path.read_bytes())]
-    except (OSError, ValueError, TypeError):  # It is only a cache.
+    except OSError, ValueError, TypeError:  # It is only a cache.
         return []
     return [failure for failure in failures if time.time() - failure.time < OPEN_SECONDS]
 
@@ -64,7 +64,7 @@ def discard_failures(event_ids: Container[str] = ()) -> None:
     """Delete the failures of all sessions that are no longer open, and those whose accounts are these events."""
     try:
         paths = list(find_file("").parent.iterdir())
-    except (OSError, RuntimeError):  # There is no cache, or no home directory.
+    except OSError, RuntimeError:  # There is no cache, or no home directory.
         return
     for path in paths:
         with suppress(OSError, ValueError, TypeError):  # Another session may be writing or deleting it.

@@ -140,7 +140,11 @@ def _matches_fields(value: object, conditions: Mapping[str, Any]) -> bool:
 
 def _matches(value: object, condition: object) -> bool:
     if isinstance(condition, list | tuple):
-        return isinstance(value, list) and len(value) == len(condition) and all(map(_matches, value, condition))
+        return (
+            isinstance(value, list)
+            and len(value) == len(condition)
+            and all(map(_matches, value, condition, strict=True))
+        )
     if not isinstance(condition, Mapping):
         return value == condition
     if any(name.startswith("$") for name in condition):
@@ -155,7 +159,7 @@ def _compare(value: Any, name: str, operand: Any) -> bool:
         raise ValueError(f"unknown operator {name} in a filter; use $eq, $ne, {', '.join(_COMPARISONS)}")
     try:
         return bool(_COMPARISONS[name](float(value), float(operand)))
-    except (TypeError, ValueError):  # Texts, such as dates, are ordered too. A missing field matches nothing.
+    except TypeError, ValueError:  # Texts, such as dates, are ordered too. A missing field matches nothing.
         return isinstance(value, str) and isinstance(operand, str) and bool(_COMPARISONS[name](value, operand))
 
 

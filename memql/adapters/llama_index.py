@@ -240,7 +240,7 @@ def _read_native_calls(message: ChatMessage) -> list[dict[str, Any]]:
 def _parse_arguments(text: str) -> object:
     try:
         return ast.literal_eval(text)
-    except (ValueError, SyntaxError):
+    except ValueError, SyntaxError:
         return text
 
 

@@ -11,7 +11,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from functools import partial
-from typing import Any, Generic, Literal, TypeAlias, TypedDict, TypeVar, get_args
+from typing import Any, Literal, TypedDict, TypeVar, get_args
 
 from memql.client import (
     ConflictError,
@@ -49,9 +49,9 @@ CITATION_REQUEST = (
 _Run = TypeVar("_Run")
 _Value = TypeVar("_Value")
 _Part = TypeVar("_Part")
-UserSelector: TypeAlias = User | Callable[[_Run], User]
+UserSelector = User | Callable[[_Run], User]
 """A user, or a function that returns the user of a run."""
-Placement: TypeAlias = Literal["user", "system"]
+Placement = Literal["user", "system"]
 """The message that gets the context: the user's last one, or the system's. A context changes with each turn, and a
 provider can cache only what precedes it."""
 
@@ -91,7 +91,7 @@ class Recall:
             logging.getLogger("memql").warning("MemQL: an answer is not recorded: %s", error)
 
 
-class PendingValues(Generic[_Value]):
+class PendingValues[Value]:
     """What one step of a run leaves for a later one, by user and question."""
 
     MAX_COUNT = 1_000
@@ -147,20 +147,20 @@ def check_placement(placement: Placement) -> Placement:
     return placement
 
 
-def insert_part(parts: Sequence[_Part], context: _Part, *, is_cached: bool) -> list[_Part]:
+def insert_part[Part](parts: Sequence[_Part], context: _Part, *, is_cached: bool) -> list[_Part]:
     """Return the parts of a user's message with the context. It comes first, so that the model reads the request last,
     unless a part `is_cached`: in the next turn, the message must begin as it does now."""
     return [*parts, context] if is_cached else [context, *parts]
 
 
-def select_user(selector: UserSelector[_Run], run: _Run) -> User:
+def select_user[Run](selector: UserSelector[_Run], run: _Run) -> User:
     user = selector(run) if callable(selector) else selector
     if not isinstance(user, User):
         raise TypeError(f"expected db.user(…) of memql.open or memql.connect, not {type(user).__name__}")
     return user
 
 
-async def call_tool(
+async def call_tool[Run](
     selector: UserSelector[_Run] | Database, run: _Run, options: ToolOptions, name: str, arguments: Any, key: str | None
 ) -> str:
     """Call a tool of a service, or of the user of a run. Listing the tools can take a request too."""
@@ -169,12 +169,12 @@ async def call_tool(
     return await asyncio.to_thread(lambda: owner.tools(**options).call(name, arguments, idempotency_key=key))
 
 
-def list_tools(selector: UserSelector[_Run] | Database, options: ToolOptions) -> list[Tool]:
+def list_tools[Run](selector: UserSelector[_Run] | Database, options: ToolOptions) -> list[Tool]:
     """Return the tools to offer. Those with `@tool` depend on the user, whom a function names only during a run."""
     return list(selector.tools(**options)) if isinstance(selector, User | Database) else select_tools(options)
 
 
-def limit_to_listed(selector: UserSelector[_Run] | Database, options: ToolOptions) -> ToolOptions:
+def limit_to_listed[Run](selector: UserSelector[_Run] | Database, options: ToolOptions) -> ToolOptions:
     """Return the options for a call of one of `list_tools`. A field with `@tool` that wasn't listed must not take the
     place of a tool that was."""
     return options if isinstance(selector, User | Database) else {"names": DEFAULT_NAMES, **options}
@@ -192,7 +192,7 @@ def recall_context(
     return read_in_time(user, read, options.get("context_timeout")) or Recall(quote(MISSING_CONTEXT))
 
 
-def read_in_time(user: User, read: Callable[[], _Value], seconds: float | None) -> _Value | None:
+def read_in_time[Value](user: User, read: Callable[[], _Value], seconds: float | None) -> _Value | None:
     """Return what `read` returns. Log a warning and return None if that takes more than `seconds`, or if the server is
     overloaded. By default, there is no limit for the server of a directory, whose first requests load the models."""
     if seconds is None:

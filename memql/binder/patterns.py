@@ -2,7 +2,6 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
-from typing import TypeAlias
 
 from memql import ir
 from memql.binder.expressions import BINDERS, bind_condition, bind_expression, bind_property_read, refuse_subqueries
@@ -31,7 +30,7 @@ from memql.ir import Expression, Variable, visitor
 from memql.syntax import ast
 from memql.types.expression_types import BOOLEAN, INTEGER, NODE, PATH, RELATION, Type, list_of
 
-PatternElement: TypeAlias = tuple[ast.NodePattern | ast.RelationPattern, Variable]
+type PatternElement = tuple[ast.NodePattern | ast.RelationPattern, Variable]
 """A node or relation of the syntax tree, and its variable."""
 
 

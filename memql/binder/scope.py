@@ -46,11 +46,11 @@ class VariableScope:
         """The variables that have the same value in all rows of a subquery."""
         return {*self.outer.values(), *self.outer_scores.values()}
 
-    def enter_subquery(self) -> "VariableScope":
+    def enter_subquery(self) -> VariableScope:
         """Return the scope at the start of a subquery that imports all of these variables."""
         return replace(self, outer=self.variables)
 
-    def after_projection(self, columns: Iterable[Variable], scores: Mapping[Variable, Variable]) -> "VariableScope":
+    def after_projection(self, columns: Iterable[Variable], scores: Mapping[Variable, Variable]) -> VariableScope:
         """Return the scope after a WITH: its columns, and the variables of the enclosing query."""
         variables = {column.name: column for column in columns}
         return VariableScope(
@@ -61,15 +61,15 @@ class VariableScope:
             unlisted_names=frozenset(self.outer.keys() - variables.keys()),
         )
 
-    def with_variables(self, *variables: Variable) -> "VariableScope":
+    def with_variables(self, *variables: Variable) -> VariableScope:
         added = {each.name: each for each in variables}
         return replace(self, variables={**self.variables, **added}, unlisted_names=self.unlisted_names - added.keys())
 
-    def without_names(self, names: Iterable[str]) -> "VariableScope":
+    def without_names(self, names: Iterable[str]) -> VariableScope:
         remaining = {name: each for name, each in self.variables.items() if name not in set(names)}
         return replace(self, variables=remaining)
 
-    def with_score(self, variable: Variable, score: Variable) -> "VariableScope":
+    def with_score(self, variable: Variable, score: Variable) -> VariableScope:
         return replace(self, scores={**self.scores, variable: score})
 
 

@@ -1,10 +1,10 @@
 """The rules of `@access` as the catalog has them, and the reserved owners that stand for teams."""
 
 from dataclasses import dataclass
-from typing import Literal, TypeAlias
+from typing import Literal
 
-Audience: TypeAlias = Literal["user", "owner", "team", "staff"]
-Operation: TypeAlias = Literal["create", "update", "delete"]
+type Audience = Literal["user", "owner", "team", "staff"]
+Operation = Literal["create", "update", "delete"]
 
 TEAM_PREFIX = "memql:team:"
 """No principal's name begins with `memql:`, so nobody can sign in as a team."""

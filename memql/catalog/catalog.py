@@ -127,15 +127,15 @@ class Catalog:
         """Return whether an item is of one of `ADDED_KINDS`, and not of the tenant's own kind with that name."""
         return kind in ADDED_PREFIXES and not is_lookalike(kind, id_) and not self.is_declared(kind)
 
-    def with_kind(self, kind: Kind) -> "Catalog":
+    def with_kind(self, kind: Kind) -> Catalog:
         kinds = MappingProxyType({**self.kinds, kind.name: kind})
         return replace(self, kinds=kinds, version=self.version + 1)
 
-    def with_relation(self, relation: RelationKind) -> "Catalog":
+    def with_relation(self, relation: RelationKind) -> Catalog:
         relations = MappingProxyType({**self.relations, relation.name: relation})
         return replace(self, relations=relations, version=self.version + 1)
 
-    def with_property(self, owner: str, definition: Property) -> "Catalog":
+    def with_property(self, owner: str, definition: Property) -> Catalog:
         """Return a catalog in which the kind or relation kind `owner` has this property too."""
         if owner in self.kinds:
             kind = self.kinds[owner]
@@ -143,24 +143,24 @@ class Catalog:
         relation = self.relations[owner]
         return self.with_relation(replace(relation, properties={**relation.properties, definition.name: definition}))
 
-    def with_label(self, label: str) -> "Catalog":
+    def with_label(self, label: str) -> Catalog:
         return replace(self, labels=self.labels | {label}, version=self.version + 1)
 
-    def with_predicate(self, predicate: Predicate) -> "Catalog":
+    def with_predicate(self, predicate: Predicate) -> Catalog:
         predicates = MappingProxyType({**self.predicates, predicate.name: predicate})
         return replace(self, predicates=predicates, version=self.version + 1)
 
-    def with_indexes(self, *indexes: IndexDefinition) -> "Catalog":
+    def with_indexes(self, *indexes: IndexDefinition) -> Catalog:
         return replace(self, indexes=indexes, version=self.version + 1)
 
-    def with_settings(self, settings: TenantSettings) -> "Catalog":
+    def with_settings(self, settings: TenantSettings) -> Catalog:
         return replace(self, settings=settings, version=self.version + 1)
 
-    def with_calls_by_default(self, reads_calls: bool) -> "Catalog":
+    def with_calls_by_default(self, reads_calls: bool) -> Catalog:
         """Return the catalog of a journal whose first record has this mark. The version stays: nothing is declared."""
         return replace(self, settings=replace(self.settings, reads_calls_by_default=reads_calls))
 
-    def with_types(self, typedefs: str, types: TypeConstraints) -> "Catalog":
+    def with_types(self, typedefs: str, types: TypeConstraints) -> Catalog:
         """Return a catalog with these types. One with the label of calls takes the place of the built-in kind for
         good, since its nodes outlast it. Earlier releases allowed that label."""
         kinds = self.kinds
@@ -168,10 +168,10 @@ class Catalog:
             kinds = MappingProxyType({name: kind for name, kind in kinds.items() if name != CALL_KIND})
         return replace(self, kinds=kinds, typedefs=typedefs, types=types, version=self.version + 1)
 
-    def with_partition(self, partitions: PartitionMap, partition: Partition) -> "Catalog":
+    def with_partition(self, partitions: PartitionMap, partition: Partition) -> Catalog:
         return replace(self, partitions=partitions, partition=partition, version=self.version + 1)
 
-    def with_open(self, is_open: bool) -> "Catalog":
+    def with_open(self, is_open: bool) -> Catalog:
         return replace(self, open=is_open, was_open=self.was_open or self.open, version=self.version + 1)
 
     def text_of(self, kind: str, properties: Mapping[str, object]) -> str:

@@ -16,7 +16,7 @@ def catalog_from_json(data: object) -> Catalog | Refusal:
     """Create a catalog from its JSON; return a refusal if it is not one. Unknown keys are ignored."""
     try:
         return _parse_catalog(data)
-    except (KeyError, TypeError, ValueError, AttributeError):
+    except KeyError, TypeError, ValueError, AttributeError:
         return invalid("NO_CATALOG", "this is not a catalog", "", "`memql catalog --out FILE` writes one")
 
 

@@ -1,9 +1,9 @@
 """The indexes and uniqueness constraints that a tenant has declared."""
 
 from dataclasses import dataclass
-from typing import Literal, TypeAlias
+from typing import Literal
 
-IndexType: TypeAlias = Literal["unique", "range", "text"]
+IndexType = Literal["unique", "range", "text"]
 
 
 @dataclass(frozen=True, slots=True)

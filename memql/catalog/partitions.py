@@ -8,7 +8,7 @@ import hashlib
 import json
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from memql.errors import Refusal, invalid
 
@@ -17,7 +17,7 @@ MAX_GROUP_BYTES = 1_000_000
 """Size of the list of users and their groups. Every process has it, and a cluster keeps it in one key of etcd."""
 
 HOME: Literal["home"] = "home"
-Partition: TypeAlias = int | Literal["home"]
+Partition = int | Literal["home"]
 """One journal of a partitioned tenant: a partition by its number, counted from 0, or the home."""
 
 

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from dataclasses import dataclass
 from types import MappingProxyType
-from typing import Literal, TypeAlias
+from typing import Literal
 
 FACT_CATEGORIES = ("preference", "attribute", "relationship", "plan", "event", "procedure", "decision")
 
@@ -97,7 +97,7 @@ PREDICATES: Mapping[str, Predicate] = MappingProxyType({
 OPPOSITES: Mapping[str, str] = MappingProxyType({"likes": "dislikes", "dislikes": "likes"})
 """Predicates that can't both be true of one object."""
 
-Exclusivity: TypeAlias = Literal["none", "uncertain", "single", "holder", "new_holder"]
+type Exclusivity = Literal["none", "uncertain", "single", "holder", "new_holder"]
 """How a fact relates to those with another object, if not as its predicate says. `none`: it is true beside them ("I
 also work at …"). `uncertain`: it ends none of them, but a later one ends it. `single`: it ends them. `holder`: its
 object has one subject at a time, such as an owner. `new_holder`: it also ends the facts about earlier ones."""

@@ -6,7 +6,7 @@ Types are a view of labels: they apply to plain nodes and to the tenant's own ki
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from functools import cached_property
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from memql.catalog.access_rules import NO_RULE, AccessRule
 from memql.catalog.indexes import IndexDefinition
@@ -15,7 +15,7 @@ from memql.types.graph_values import Datum
 from memql.types.plain_nodes import PlainNames
 from memql.types.temporal import TEMPORAL_TYPES, type_name
 
-ScalarName: TypeAlias = Literal[
+type ScalarName = Literal[
     "string", "boolean", "int32", "integer", "float", "date", "datetime", "localdatetime", "time", "localtime",
     "duration", "any",
 ]  # fmt: skip

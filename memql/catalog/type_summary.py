@@ -74,7 +74,7 @@ class TypeSummary:
     def elements(self) -> Sequence[NodeSummary | RelationSummary]:
         return (*self.nodes, *self.relations)
 
-    def select(self, labels: Set[str]) -> "TypeSummary":
+    def select(self, labels: Set[str]) -> TypeSummary:
         """Return the types with these labels, and the relations between them."""
         return TypeSummary(
             tuple(node for node in self.nodes if node.name in labels),

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import date, datetime, time, timedelta, timezone
-from typing import Any, Literal, TypeAlias
+from typing import Any, Literal
 
 from .core.protocol import Document
 from .results import Item
 from .variables import to_variable
 
-Interval: TypeAlias = Literal["hour", "day", "week", "month"]
+Interval = Literal["hour", "day", "week", "month"]
 
 _COUNTS = (
     "events", "memories", "facts", "searches", "emptySearches", "answers", "helpfulAnswers", "wrongAnswers",

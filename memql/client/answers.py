@@ -6,13 +6,13 @@ import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
-from typing import Any, Literal, TypeAlias, TypedDict
+from typing import Any, Literal, TypedDict
 
 from .messages import replace_surrogates
 from .results import Item
 from .variables import without_none
 
-Feedback: TypeAlias = Literal["helpful", "wrong"]
+Feedback = Literal["helpful", "wrong"]
 
 
 class AnswerOptions(TypedDict, total=False):
@@ -77,7 +77,7 @@ def _parse_query(properties: Mapping[str, Any]) -> AnswerQuery | None:
         query = json.loads(properties["executed_query"])
         rows = [dict(zip(query["columns"], row, strict=True)) for row in query["rows"]]
         return AnswerQuery(query["text"], query["label"], rows, query["truncated"])
-    except (KeyError, TypeError, ValueError):
+    except KeyError, TypeError, ValueError:
         return None  # There is none, or the property is the application's own.
 
 

@@ -152,7 +152,7 @@ class AsyncConnection(Transport):
         older_text = str(document.text).replace(document.newer_selection, "")
         return await self._execute(replace(document, text=older_text), variables, lambda data: data)
 
-    async def subscribe(self, document: Document, variables: dict[str, Any]) -> AsyncGenerator[Any, None]:
+    async def subscribe(self, document: Document, variables: dict[str, Any]) -> AsyncGenerator[Any]:
         await self.start()
         async with aclosing(self._subscribe(document, variables, lambda data: data)) as messages:
             async for data in messages:

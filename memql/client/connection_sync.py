@@ -152,7 +152,7 @@ class Connection(SyncTransport):
         older_text = str(document.text).replace(document.newer_selection, "")
         return self._execute(replace(document, text=older_text), variables, lambda data: data)
 
-    def subscribe(self, document: Document, variables: dict[str, Any]) -> Generator[Any, None, None]:
+    def subscribe(self, document: Document, variables: dict[str, Any]) -> Generator[Any]:
         self.start()
         with closing(self._subscribe(document, variables, lambda data: data)) as messages:
             yield from messages

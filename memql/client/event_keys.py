@@ -119,4 +119,6 @@ def count_overlap(messages: Sequence[Message], last_keys: Sequence[str | None]) 
             return key == own_key
         return key is not None and key.startswith(digest) and (not own_key or "=" not in key or key == own_key)
 
-    return next((count for count in range(len(given), 0, -1) if all(map(is_same, given, last_keys[-count:]))), 0)
+    return next(
+        (count for count in range(len(given), 0, -1) if all(map(is_same, given, last_keys[-count:], strict=False))), 0
+    )

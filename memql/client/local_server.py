@@ -222,7 +222,7 @@ def fetch_missing_models(address: Address) -> list[str]:
         # As in `_responds`, the time to load certificates is saved, but only where there is no TLS.
         verify = not address.url.startswith("http://")
         report = httpx.get(f"{address.url}/readyz", headers=headers, trust_env=False, verify=verify).json()
-    except (httpx.HTTPError, ValueError):
+    except httpx.HTTPError, ValueError:
         return []
     return list(report.get("missing_models", ()))
 
@@ -235,7 +235,7 @@ def _responds(url: str) -> bool:
         socket.create_connection((address.hostname, address.port), START_SECONDS).close()
         # Nothing is sent that needs protection, and loading certificates takes longer than the request.
         httpx.get(f"{url}/livez", timeout=START_SECONDS, trust_env=False, verify=False)
-    except (OSError, httpx.HTTPError):
+    except OSError, httpx.HTTPError:
         return False
     return True
 
@@ -261,7 +261,7 @@ def _read_holder(directory: Path) -> _Holder:
     try:
         holder = json.loads((directory / "lock").read_bytes())
         return _Holder(holder["pid"], holder["command"], holder["url"])
-    except (FileNotFoundError, ValueError, KeyError, TypeError):
+    except FileNotFoundError, ValueError, KeyError, TypeError:
         return _Holder()
 
 

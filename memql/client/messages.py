@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from datetime import UTC, date, datetime, time, timedelta
-from typing import Any, TypeAlias
+from typing import Any
 
 from memql.text.attachments import (
     Attachment,
@@ -28,7 +28,7 @@ from memql.text.call_formats import OFF_RECORD_FIELD, is_off_record, read_calls,
 from .unread_parts import OTHER_TIMES, describe_unread_parts
 from .variables import check_boolean, to_variable
 
-Messages: TypeAlias = str | Mapping[str, Any] | Iterable[Any] | object
+Messages = str | Mapping[str, Any] | Iterable[Any] | object
 """A text, a message, or a list of them. A message is a dict, a pair of role and text, or an object of an SDK."""
 
 _ROLES = {
@@ -296,7 +296,7 @@ def _read_time(value: Any, index: int) -> str | None:
         return None
     try:
         return str(to_variable(datetime.fromisoformat(value)))
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         problem = f"messages[{index}].time is {value!r}"
         raise ValueError(f"{problem}; pass a time with its zone, such as 2026-05-02T09:00:00+02:00") from None
 

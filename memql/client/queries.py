@@ -221,7 +221,7 @@ class AsyncQueries:
 
     async def live(
         self, text: str, values: Mapping[str, object] | None = None, /, **parameters: object
-    ) -> AsyncGenerator[LiveTable, None]:
+    ) -> AsyncGenerator[LiveTable]:
         """Yield the rows of the MemQL query `text`, with `values` and `parameters` as in `query`, and again whenever
         they change. It resumes after a lost connection.
 
@@ -279,7 +279,7 @@ class AsyncQueries:
 
     def subscribe(
         self, text: str, variables: Mapping[str, Any] | None = None, *, typed: bool = False
-    ) -> AsyncGenerator[dict[str, Any], None]:
+    ) -> AsyncGenerator[dict[str, Any]]:
         """Yield the data of each message of the GraphQL subscription `text` with its `variables`; with `typed`, of the
         API of the tenant's type definitions. Raise `DisconnectedError` if the connection is lost; pass the last cursor
         as `after` to go on."""

@@ -220,7 +220,7 @@ class Queries:
 
     def live(
         self, text: str, values: Mapping[str, object] | None = None, /, **parameters: object
-    ) -> Generator[LiveTable, None, None]:
+    ) -> Generator[LiveTable]:
         """Yield the rows of the MemQL query `text`, with `values` and `parameters` as in `query`, and again whenever
         they change. It resumes after a lost connection.
 
@@ -276,7 +276,7 @@ class Queries:
 
     def subscribe(
         self, text: str, variables: Mapping[str, Any] | None = None, *, typed: bool = False
-    ) -> Generator[dict[str, Any], None, None]:
+    ) -> Generator[dict[str, Any]]:
         """Yield the data of each message of the GraphQL subscription `text` with its `variables`; with `typed`, of the
         API of the tenant's type definitions. Raise `DisconnectedError` if the connection is lost; pass the last cursor
         as `after` to go on."""

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from typing import Any, TypeAlias
+from typing import Any
 
 from .messages import read_messages
 
-Question: TypeAlias = str | Mapping[str, Any] | Sequence[Any]
+Question = str | Mapping[str, Any] | Sequence[Any]
 """A text, or content parts such as `[{"type": "text", "text": "Who is this?"}]`."""
 _ONLY_WORDS = "only the words of a question are searched for, not its other parts"
 

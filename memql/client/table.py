@@ -74,7 +74,7 @@ class Table(Sequence[Row]):
         for name, values in self._to_columns().items():
             try:
                 arrays[name] = pyarrow.array(_with_all_keys(values))
-            except (pyarrow.ArrowException, OverflowError):
+            except pyarrow.ArrowException, OverflowError:
                 arrays[name] = pyarrow.array(_to_json(values))
         return pyarrow.table(arrays)
 
@@ -86,7 +86,7 @@ class Table(Sequence[Row]):
         for name, values in self._to_columns().items():
             try:
                 series.append(polars.Series(name, _with_all_keys(values)))
-            except (TypeError, OverflowError, polars.exceptions.PolarsError):
+            except TypeError, OverflowError, polars.exceptions.PolarsError:
                 series.append(polars.Series(name, _to_json(values)))
         return polars.DataFrame(series)
 
@@ -134,7 +134,7 @@ class Table(Sequence[Row]):
     def __repr__(self) -> str:
         cells = self._to_cells()
         widths = [max(map(len, column)) for column in zip(*cells, strict=True)]
-        lines = ("  ".join(map(str.ljust, row, widths)).rstrip() for row in cells)
+        lines = ("  ".join(map(str.ljust, row, widths, strict=True)).rstrip() for row in cells)
         return "\n".join([*lines, *self._describe(), *self._list_plan_lines()])
 
     def _repr_html_(self) -> str:

@@ -51,7 +51,7 @@ def parse_arguments(arguments: object, names: Iterable[str]) -> dict[str, Any]:
         # Python reads more than can be sent: NaN, and halves of characters.
         text = json.dumps(json.loads(text.strip() or "{}"), ensure_ascii=False, allow_nan=False)
         fields = json.loads(replace_surrogates(text))
-    except (ValueError, TypeError, RecursionError):
+    except ValueError, TypeError, RecursionError:
         raise BadCallError(f"the arguments are no JSON; {hint}") from None
     if not isinstance(fields, dict | None):
         raise BadCallError(f"the arguments are no object; {hint}")

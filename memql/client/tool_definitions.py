@@ -7,14 +7,14 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Literal, TypeAlias, TypedDict
+from typing import Any, Literal, TypedDict
 
 from memql.text.tool_limits import MAX_NAME_CHARACTERS
 
 from .function_tools import describe_functions
 from .variables import Where
 
-Api: TypeAlias = Literal["openai", "openai_responses", "anthropic"]
+Api = Literal["openai", "openai_responses", "anthropic"]
 
 
 class ToolOptions(TypedDict, total=False):

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import date, datetime
-from typing import Any, Literal, TypeAlias
+from typing import Any, Literal
 
-Status: TypeAlias = Literal["open", "active", "blocked", "done", "abandoned"]
+Status = Literal["open", "active", "blocked", "done", "abandoned"]
 UNFINISHED: tuple[Status, ...] = ("open", "active", "blocked")
 STATEMENT_FILTER: Mapping[str, Any] = {"category": {"eq": "statement"}, "isDerived": True}
 

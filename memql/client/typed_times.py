@@ -37,7 +37,7 @@ def restore_times(value: Any, types: str | Mapping[str, Any] | None) -> Any:
         return value
     try:
         return _PARSERS[types](value)
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         text = TimeText(value)
         text.type_name = types
         return text

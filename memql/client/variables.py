@@ -5,12 +5,12 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from datetime import UTC, date, datetime, timedelta
-from typing import Any, TypeAlias
+from typing import Any
 from uuid import UUID
 
-Where: TypeAlias = Mapping[str, Any]
+Where = Mapping[str, Any]
 """Conditions that must all hold, such as `{"metadata.project": "kiln", "importance": {"gte": 0.5}}`."""
-Lifetime: TypeAlias = datetime | timedelta
+Lifetime = datetime | timedelta
 """The time at which something expires, or how long it lasts from now."""
 
 _LISTS = ("tags", "labels")

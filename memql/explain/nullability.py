@@ -41,7 +41,7 @@ class TypeInference:
         self.types: dict[Variable, Type] = {}
         self.non_null: set[Expression] = set()
 
-    def copy(self) -> "TypeInference":
+    def copy(self) -> TypeInference:
         """Return a copy, for a nested scope whose findings do not hold outside."""
         inference = TypeInference(self.catalog, self.parameters)
         inference.types, inference.non_null = dict(self.types), set(self.non_null)

@@ -51,7 +51,7 @@ class PlanNode:
     rows: int | None = None
     ms: float | None = None
     total_ms: float | None = None
-    children: tuple["PlanNode", ...] = ()
+    children: tuple[PlanNode, ...] = ()
 
     @property
     def engine(self) -> str:

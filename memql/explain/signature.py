@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
-from typing import Any, Literal, TypeAlias
+from typing import Any, Literal
 
 from memql import ir
 from memql.catalog.catalog import Catalog
@@ -14,7 +14,7 @@ from memql.ir import Expression, Variable, visitor
 from memql.ir.updates import Merge, UpdateClause
 from memql.types.expression_types import ANY, Type, common_type, list_of, parse_type
 
-Cardinality: TypeAlias = Literal["one", "at most one", "many"]
+type Cardinality = Literal["one", "at most one", "many"]
 
 
 @dataclass(frozen=True, slots=True)

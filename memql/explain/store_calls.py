@@ -2,13 +2,13 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from memql.optimizer.graph_engine import find_obstacle
 from memql.planner import operators
 from memql.planner.operators import Operator
 
-StoreName: TypeAlias = Literal["index", "columns", "adjacency", "graph", "vectors", "texts"]
+type StoreName = Literal["index", "columns", "adjacency", "graph", "vectors", "texts"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -20,7 +20,7 @@ class StoreCall:
     query: str = ""
 
 
-StoreCalls: TypeAlias = Mapping[int, Sequence[StoreCall]]
+type StoreCalls = Mapping[int, Sequence[StoreCall]]
 """The calls of operators, by their `id()`."""
 
 

@@ -32,7 +32,7 @@ def float_sum(numbers: list[int | float]) -> float:
     """Add floats without accumulating rounding errors, so that the result does not depend on the order of the rows."""
     try:
         return math.fsum(numbers)
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return float(sum(numbers))
 
 

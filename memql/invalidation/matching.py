@@ -83,7 +83,7 @@ class ItemRead:
     labels: frozenset[str] | None = None
     ids: tuple[Expression, ...] | None = None
     matches_isolated: bool = True
-    linked_to: "tuple[frozenset[str] | None, tuple[Expression, ...]] | None" = None
+    linked_to: tuple[frozenset[str] | None, tuple[Expression, ...]] | None = None
     id_values: frozenset[str] | None = None
     """The values of `ids`, once the parameters are known."""
     linked_id_values: frozenset[str] = frozenset()

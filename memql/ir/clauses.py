@@ -1,7 +1,7 @@
 """Clauses and patterns, and the query that they form."""
 
 from dataclasses import dataclass, field
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from memql.errors import Problem, Span
 from memql.ir.expressions import AggregateCall, Expression, Variable
@@ -53,7 +53,7 @@ class GroupStep:
     variable: Variable
     left: Variable
     right: Variable
-    pattern: "Pattern"
+    pattern: Pattern
     first_node: Variable
     last_node: Variable
     lists: tuple[tuple[Variable, Variable], ...]
@@ -61,7 +61,7 @@ class GroupStep:
     acyclic: bool = False
 
 
-PatternStep: TypeAlias = RelationStep | GroupStep
+type PatternStep = RelationStep | GroupStep
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,7 +96,7 @@ class Pattern:
     prior_variables: frozenset[Variable]
     acyclic_paths: tuple[BoundPath, ...] = ()
     """The paths that may visit a node only once."""
-    selection: "Selection | None" = None
+    selection: Selection | None = None
     time: ReadTime | None = None
 
 
@@ -189,7 +189,7 @@ class Apply:
     """`CALL { … }`: a query that runs for each row. It reads `imports` from the row and adds `columns`. If `optional`,
     these are null where it returns no rows."""
 
-    parts: tuple["Part", ...]
+    parts: tuple[Part, ...]
     union_all: tuple[bool, ...]
     imports: tuple[Variable, ...]
     columns: tuple[Variable, ...]
@@ -214,9 +214,7 @@ class SchemaChange:
     clause: ast.SchemaClause
 
 
-Clause: TypeAlias = (
-    Match | Unwind | Search | Project | Require | Apply | ProcedureCall | SchemaChange | WriteClause | UpdateClause
-)
+Clause = Match | Unwind | Search | Project | Require | Apply | ProcedureCall | SchemaChange | WriteClause | UpdateClause
 
 
 @dataclass(frozen=True, slots=True)

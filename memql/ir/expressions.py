@@ -1,7 +1,7 @@
 """Expressions with their types."""
 
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Literal, TypeAlias
+from typing import TYPE_CHECKING, Literal
 
 from memql.errors import Span
 from memql.syntax import ast
@@ -52,7 +52,7 @@ class Property(TypedExpression):
     """A property of a node, relation, map, date or time. If the operand's type is node or relation, a name such as `id`
     means the built-in value. Where it may be that of a plain node, the binder uses `Index` instead."""
 
-    operand: "Expression"
+    operand: Expression
     name: str
 
 
@@ -60,7 +60,7 @@ class Property(TypedExpression):
 class StateValue(TypedExpression):
     """A state value of a node, such as its rank: derived and not versioned, so always the current one."""
 
-    operand: "Expression"
+    operand: Expression
     name: str
 
 
@@ -68,7 +68,7 @@ class StateValue(TypedExpression):
 class LabelTest(TypedExpression):
     """Test the labels or kinds of a node, or the kind of a relation."""
 
-    operand: "Expression"
+    operand: Expression
     labels: ast.LabelExpression
 
 
@@ -77,7 +77,7 @@ class Call(TypedExpression):
     """A call of a function or an operator. `function` is its name in the table of functions."""
 
     function: str
-    arguments: tuple["Expression", ...]
+    arguments: tuple[Expression, ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,8 +85,8 @@ class Comparison(TypedExpression):
     """A comparison by `=`, `<>`, `<`, `<=`, `>` or `>=`."""
 
     operator: str
-    left: "Expression"
-    right: "Expression"
+    left: Expression
+    right: Expression
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,7 +94,7 @@ class BooleanOperation(TypedExpression):
     """`AND`, `OR` or `XOR` of several operands, or `NOT` of one."""
 
     operator: Literal["AND", "OR", "XOR", "NOT"]
-    operands: tuple["Expression", ...]
+    operands: tuple[Expression, ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -102,72 +102,72 @@ class AggregateCall(TypedExpression):
     """An aggregate over a group. `count(*)` has no operand. `second` is the second argument of a percentile."""
 
     function: str
-    operand: "Expression | None"
+    operand: Expression | None
     distinct: bool
-    second: "Expression | None" = None
+    second: Expression | None = None
 
 
 @dataclass(frozen=True, slots=True)
 class Case(TypedExpression):
-    branches: tuple[tuple["Expression", "Expression"], ...]
-    default: "Expression | None"
+    branches: tuple[tuple[Expression, Expression], ...]
+    default: Expression | None
 
 
 @dataclass(frozen=True, slots=True)
 class ListLiteral(TypedExpression):
-    members: tuple["Expression", ...]
+    members: tuple[Expression, ...]
 
 
 @dataclass(frozen=True, slots=True)
 class MapLiteral(TypedExpression):
-    entries: tuple[tuple[str, "Expression"], ...]
+    entries: tuple[tuple[str, Expression], ...]
 
 
 @dataclass(frozen=True, slots=True)
 class MapProjection(TypedExpression):
     """`m {.*, score: s}`: with `all_properties` those of the operand, then `entries`. Null for a null operand."""
 
-    operand: "Expression"
+    operand: Expression
     all_properties: bool
-    entries: tuple[tuple[str, "Expression"], ...]
+    entries: tuple[tuple[str, Expression], ...]
 
 
 @dataclass(frozen=True, slots=True)
 class Index(TypedExpression):
-    operand: "Expression"
-    index: "Expression"
+    operand: Expression
+    index: Expression
 
 
 @dataclass(frozen=True, slots=True)
 class Slice(TypedExpression):
-    operand: "Expression"
-    first: "Expression | None"
-    last: "Expression | None"
+    operand: Expression
+    first: Expression | None
+    last: Expression | None
 
 
 @dataclass(frozen=True, slots=True)
 class ListComprehension(TypedExpression):
     variable: Variable
-    source: "Expression"
-    where: "Expression | None"
-    element: "Expression | None"
+    source: Expression
+    where: Expression | None
+    element: Expression | None
 
 
 @dataclass(frozen=True, slots=True)
 class Quantifier(TypedExpression):
     quantifier: str
     variable: Variable
-    source: "Expression"
-    where: "Expression"
+    source: Expression
+    where: Expression
 
 
 @dataclass(frozen=True, slots=True)
 class Reduce(TypedExpression):
     total: Variable
-    start: "Expression"
+    start: Expression
     variable: Variable
-    source: "Expression"
-    step: "Expression"
+    source: Expression
+    step: Expression
 
 
 @dataclass(frozen=True, slots=True)
@@ -175,7 +175,7 @@ class PatternSubquery(TypedExpression):
     """`EXISTS { pattern }` or `COUNT { pattern }`. The variable `result` will hold its value."""
 
     operation: Literal["exists", "count"]
-    pattern: "Pattern"
+    pattern: Pattern
     result: Variable
 
 
@@ -185,9 +185,9 @@ class Subquery(TypedExpression):
     row, each with its expression there. The variable `result` will hold the value."""
 
     operation: Literal["exists", "count", "collect"]
-    parts: tuple["Part", ...]
+    parts: tuple[Part, ...]
     union_all: tuple[bool, ...]
-    imports: tuple[tuple[Variable, "Expression"], ...]
+    imports: tuple[tuple[Variable, Expression], ...]
     result: Variable
 
 
@@ -197,12 +197,12 @@ class VersionOverlap(TypedExpression):
     nodes, each with a relation or chain that leads to it and the index in the chain. If that relation is of a lasting
     kind, the times of the node are ignored."""
 
-    versions: tuple["Expression", ...]
-    reaching_relations: tuple[tuple["Expression", "Expression", int], ...]
-    time: "ReadTime | None"
+    versions: tuple[Expression, ...]
+    reaching_relations: tuple[tuple[Expression, Expression, int], ...]
+    time: ReadTime | None
 
 
-Expression: TypeAlias = (
+Expression = (
     Constant | Parameter | Local | Property | StateValue | LabelTest | Call | Comparison | BooleanOperation
     | AggregateCall | Case | ListLiteral | MapLiteral | MapProjection | Index | Slice | ListComprehension
     | Quantifier | Reduce | PatternSubquery | Subquery | VersionOverlap

@@ -4,7 +4,6 @@ Each runs for all rows before the next one starts, and sees what was written bef
 """
 
 from dataclasses import dataclass, field
-from typing import TypeAlias
 
 from memql.errors import Span
 from memql.ir.expressions import Expression, Variable
@@ -64,7 +63,7 @@ class SetLabels(UpdatePart):
     removes: bool = False
 
 
-Assignment: TypeAlias = SetProperties | SetLabels
+type Assignment = SetProperties | SetLabels
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,7 +95,7 @@ class Delete(UpdatePart):
 class Foreach(UpdatePart):
     variable: Variable
     source: Expression
-    clauses: tuple["UpdateClause", ...]
+    clauses: tuple[UpdateClause, ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -106,7 +105,7 @@ class Transactions(UpdatePart):
     rows: Expression
 
 
-UpdateClause: TypeAlias = Create | Merge | Assign | Delete | Foreach | Transactions
+UpdateClause = Create | Merge | Assign | Delete | Foreach | Transactions
 
 
 def new_variables(clause: UpdateClause) -> list[Variable]:

@@ -147,7 +147,7 @@ def pattern_inputs(pattern: Pattern) -> set[Variable]:
 E = TypeVar("E")
 
 
-def rewrite_expression(expression: E, replace_part: Any) -> E:
+def rewrite_expression[E](expression: E, replace_part: Any) -> E:
     """Return the expression with some of its parts replaced, from the outside in.
 
     `replace_part` returns the replacement of a part, or None to keep the part and continue inside it.

@@ -6,14 +6,14 @@ or changes is a variable of the row.
 
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field, replace
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from memql.errors import Span
 from memql.ir.expressions import Expression, Variable
 from memql.syntax.ast import NO_LOCATION
 from memql.types.expression_types import INTEGER
 
-WriteOperation: TypeAlias = Literal["remember", "meet", "link", "correct", "supersede", "forget"]
+type WriteOperation = Literal["remember", "meet", "link", "correct", "supersede", "forget"]
 """What a step does. `meet` finds an entity by its name, or creates it."""
 
 ALL_PROPERTIES = "*"
@@ -57,7 +57,7 @@ class WriteStep:
             expression for expression in (self.reason, self.valid_from, self.valid_to) if expression is not None
         )
 
-    def rewrite(self, transform: Callable[[Expression], Expression]) -> "WriteStep":
+    def rewrite(self, transform: Callable[[Expression], Expression]) -> WriteStep:
         """Return the step with each of its expressions transformed."""
 
         def optional(expression: Expression | None) -> Expression | None:

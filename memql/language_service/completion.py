@@ -6,7 +6,7 @@ The parser's tables say which keywords the grammar accepts next, the tokens arou
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from memql.catalog.catalog import Catalog
 from memql.catalog.kinds import SEARCHABLE_TYPES
@@ -36,9 +36,7 @@ from memql.types.expression_types import Type
 from memql.types.plain_nodes import PlainNames
 from memql.types.values import PARAMETER_TYPES
 
-CompletionKind: TypeAlias = Literal[
-    "keyword", "label", "relation", "property", "function", "variable", "parameter", "type"
-]
+type CompletionKind = Literal["keyword", "label", "relation", "property", "function", "variable", "parameter", "type"]
 
 MAX_COMPLETIONS = 200
 """Highest number of suggestions that are returned; a person reads the first dozen."""

@@ -1,12 +1,12 @@
 """Syntax highlighting: split a text into spans with a style each. Works on any text, also on unfinished queries."""
 
-from typing import Literal, NamedTuple, TypeAlias
+from typing import Literal, NamedTuple
 
 from memql.language_service.token_context import OPENING_BRACKETS, TokenContext
 from memql.syntax.lexer import Token, tokenize_leniently
 from memql.syntax.syntax_errors import KEYWORD_TEXTS
 
-TokenStyle: TypeAlias = Literal[
+type TokenStyle = Literal[
     "keyword", "function", "label", "relation", "property", "variable", "parameter", "string", "number", "constant",
     "operator", "bracket", "comment", "error",
 ]  # fmt: skip

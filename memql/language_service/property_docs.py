@@ -99,7 +99,7 @@ def _declared_properties(catalog: Catalog, owner: Type) -> Iterator[PropertyDoc]
         yield from by_name.values()
 
 
-def _kind_properties(kinds: "list[Kind] | list[RelationKind]", owner: Type) -> Iterator[PropertyDoc]:
+def _kind_properties(kinds: list[Kind] | list[RelationKind], owner: Type) -> Iterator[PropertyDoc]:
     kinds_by_name: dict[str, list[str]] = {}
     types_by_name: dict[str, set[str]] = {}
     descriptions: dict[str, str] = {}

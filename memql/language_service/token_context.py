@@ -5,7 +5,7 @@ Works on unfinished and invalid texts: parsing skips what it can't read and resu
 
 from collections import Counter
 from collections.abc import Iterator, Sequence, Set
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from memql.functions.procedures import PROCEDURES, Procedure
 from memql.limits import QUERY_DEPTH
@@ -20,7 +20,7 @@ from memql.syntax.lexer import (
 from memql.syntax.parser_tables import ParserTables, load_tables
 from memql.syntax.syntax_errors import accepted_terminals, resolve_terminal, shift
 
-NameRole: TypeAlias = Literal["word", "property", "label", "relation", "key", "projection", "alias"]
+type NameRole = Literal["word", "property", "label", "relation", "key", "projection", "alias"]
 """What a name stands for at its position. `key`: a key of a map literal or of a pattern's map; `projection`: a property
 in a map projection; `alias`: a new name behind AS; `word`: anything else."""
 

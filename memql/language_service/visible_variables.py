@@ -39,7 +39,7 @@ class _Frame:
 
     mode: str
     shadowed: dict[str, VisibleVariable | None] = field(default_factory=dict)
-    outer: "_QueryState | None" = None
+    outer: _QueryState | None = None
     outer_names: frozenset[str] | None = None
     """For a group of a path, the names that were visible before it. Variables of the group are lists outside of it."""
 

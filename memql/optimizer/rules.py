@@ -7,7 +7,6 @@ moved: it must be evaluated for the same rows as before. Nothing is moved across
 """
 
 from collections.abc import Callable, Sequence
-from typing import TypeAlias
 
 from memql.catalog.statistics import UNKNOWN, Statistics
 from memql.optimizer.count_pushdown import push_down_counts
@@ -26,7 +25,7 @@ from memql.planner.operators import Operator
 
 __all__ = ["OPTIMIZER_RULES", "Rule", "cannot_fail", "optimize_plan", "use_id_lookups", "use_property_lookups"]
 
-Rule: TypeAlias = Callable[[Operator, Statistics], Operator]
+Rule = Callable[[Operator, Statistics], Operator]
 
 OPTIMIZER_RULES: tuple[Rule, ...] = (
     choose_start_points,

@@ -403,7 +403,7 @@ def add_filter(source: Operator, conditions: tuple[Expression, ...]) -> Operator
     return operators.Filter(operator, tuple(rewritten_conditions)) if rewritten_conditions else operator
 
 
-def _extract_subqueries(source: Operator, expression: E) -> tuple[Operator, E]:
+def _extract_subqueries[E: (Expression, UpdateClause)](source: Operator, expression: E) -> tuple[Operator, E]:
     """Replace the subqueries in an expression by variables. The returned plan computes these variables for each row."""
     operator = source
 

@@ -4,7 +4,7 @@ A row has a value for each bound variable. The optimizer replaces a plan by fast
 """
 
 from dataclasses import dataclass, field
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from memql import ir
 from memql.errors import Span
@@ -15,7 +15,7 @@ from memql.planner.path_routes import Route
 from memql.syntax.ast import Direction, SchemaClause, Selector
 from memql.types.expression_types import BOOLEAN, list_of
 
-ReadTime: TypeAlias = ir.ReadTime
+ReadTime = ir.ReadTime
 """The time at which an operator reads; None for the time of the query."""
 
 

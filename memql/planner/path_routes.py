@@ -7,7 +7,7 @@ route; its paths are found by trying all of them.
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from memql import ir
 from memql.ir import GroupStep, Pattern, PatternStep, RelationStep, Variable, visitor
@@ -16,7 +16,7 @@ from memql.syntax.ast import OPPOSITE_DIRECTIONS, Direction
 
 MAX_STATES = 200
 """Maximum number of states of a route: enough for `{1,100}` twice."""
-StepPart: TypeAlias = Literal["near", "relation", "far"]
+type StepPart = Literal["near", "relation", "far"]
 
 
 @dataclass(frozen=True, slots=True)

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterator
 from dataclasses import fields, replace
-from typing import Any, TypeAlias
+from typing import Any
 
 from memql import ir
 from memql.ir import Expression, RelationStep, Variable, updates, visitor
@@ -32,7 +32,7 @@ from memql.planner.operators import (
 )
 from memql.planner.path_routes import Route
 
-Rule: TypeAlias = Callable[[Operator], Operator]
+Rule = Callable[[Operator], Operator]
 
 
 def inputs(operator: Operator) -> Iterator[tuple[str, Operator]]:

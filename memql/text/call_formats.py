@@ -90,7 +90,7 @@ def parse_json(value: Any) -> Any:
         return value
     try:
         return json.loads(value)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return value
 
 

@@ -84,7 +84,7 @@ def clean_json(text: str) -> str:
     try:
         value = json.loads(text)
         cleaned = clean_value(value)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return clean_text(text).text
     return text if cleaned == value else json.dumps(cleaned, separators=(",", ":"), ensure_ascii=text.isascii())
 

@@ -11,7 +11,7 @@ import re
 from collections.abc import Sequence
 from datetime import date
 from operator import ge, gt, le, lt
-from typing import Any, Literal, TypeAlias
+from typing import Any, Literal
 
 from memql.types.graph_values import Datum, Node, Path, Relation
 from memql.types.temporal import (
@@ -27,7 +27,7 @@ from memql.types.temporal import (
 )
 from memql.types.temporal.texts import format_time_text, read_time_text
 
-Truth: TypeAlias = bool | None
+type Truth = bool | None
 """A value of three-valued logic; None is null."""
 _OPERATORS = {"<": lt, "<=": le, ">": gt, ">=": ge}
 _YEAR = re.compile(r"[0-9]{4}(?:-|$)")

@@ -6,11 +6,10 @@ is an error; `any` is accepted, and checked once there is a value.
 
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
-from typing import TypeAlias
 
 from memql.types.values import SCALARS
 
-TypeName: TypeAlias = str
+type TypeName = str
 """One of `any`, `null`, `list`, `map`, `node`, `relation`, `path`, or the type of a scalar, a time or a duration."""
 
 _TYPE_GROUPS = {
@@ -32,9 +31,9 @@ class Type:
 
     name: TypeName
     nullable: bool = True
-    member: "Type | None" = None
+    member: Type | None = None
     kinds: frozenset[str] | None = None
-    fields: "tuple[tuple[str, Type], ...] | None" = None
+    fields: tuple[tuple[str, Type], ...] | None = None
     is_historical: bool = False
     may_be_plain: bool = False
     """Whether a node of a pattern may be a plain node."""
@@ -48,11 +47,11 @@ class Type:
             return f"{self.member}[]" if self.member and self.member.name in SCALARS else "list"
         return self.name
 
-    def as_non_null(self) -> "Type":
+    def as_non_null(self) -> Type:
         """Return this type without null."""
         return replace(self, nullable=False)
 
-    def as_nullable(self) -> "Type":
+    def as_nullable(self) -> Type:
         """Return this type with null."""
         return replace(self, nullable=True)
 

@@ -7,7 +7,7 @@ The engine creates the values and implements the interface.
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Any, Protocol, TypeAlias
+from typing import Any, Protocol
 
 from memql.types.plain_nodes import ACCESS_PROPERTIES, PLAIN_KIND
 from memql.types.values import FOREVER, Value, instant
@@ -73,7 +73,7 @@ class Path:
     relations: tuple[Relation, ...]
 
 
-Datum: TypeAlias = Any
+Datum = Any
 """A value, node, relation or path, or a list or map of them. The type of the expression says which."""
 
 TIME_PROPERTIES = ("valid_from", "valid_to", "recorded_at", "retired_at")

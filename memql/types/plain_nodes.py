@@ -25,7 +25,7 @@ class PlainNames:
     node_properties: frozenset[str] = frozenset()
     relation_properties: frozenset[str] = frozenset()
 
-    def union(self, *others: "PlainNames") -> "PlainNames":
+    def union(self, *others: PlainNames) -> PlainNames:
         return PlainNames(
             self.has_nodes or any(each.has_nodes for each in others),
             self.labels.union(*(each.labels for each in others)),

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from datetime import UTC, date, datetime, timedelta
 from functools import lru_cache
 from itertools import chain, filterfalse
-from typing import Any, TypeAlias
+from typing import Any
 
 from memql.types.temporal import TEMPORAL_TYPES as TEMPORAL
 from memql.types.temporal import (
@@ -27,7 +27,7 @@ from memql.types.temporal import (
 )
 from memql.types.temporal.texts import format_time_text
 
-Value: TypeAlias = "bool | int | float | str | TemporalValue | list[Value] | dict[str, Value] | None"
+type Value = "bool | int | float | str | TemporalValue | list[Value] | dict[str, Value] | None"
 """A value that a property or parameter can have."""
 
 EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
@@ -93,7 +93,7 @@ def parse_instant(text: str) -> int | ValueMismatch:
         moment = datetime.fromisoformat(text)
         us = micros(moment)
         instant(us)
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return ValueMismatch(f"`{text[:40]}` is not an ISO 8601 time, such as 2026-03-14T09:26:53Z")
     if moment.tzinfo is None and not _is_date(text):
         return ValueMismatch(f"`{text[:40]}` has no time zone: add Z for UTC, or an offset such as +01:00")
@@ -153,13 +153,13 @@ def check_printable(text: str) -> ValueMismatch | None:
 def is_identical(left: object, right: object) -> bool:
     """Return whether two values are stored alike. For Python, 1, 1.0 and true are equal."""
     if isinstance(left, list) and isinstance(right, list):
-        return len(left) == len(right) and all(map(is_identical, left, right))
+        return len(left) == len(right) and all(map(is_identical, left, right, strict=True))
     if isinstance(left, dict) and isinstance(right, dict):
         return left.keys() == right.keys() and all(is_identical(value, right[key]) for key, value in left.items())
     return type(left) is type(right) and left == right
 
 
-def convert_value(value: object, expected_type: str) -> "Value | ValueMismatch":
+def convert_value(value: object, expected_type: str) -> Value | ValueMismatch:
     """Convert a value to a type, for example an integer to a float, or return why that is impossible.
 
     Null has every type, since a null property and a missing one are the same.
@@ -183,7 +183,7 @@ def convert_value(value: object, expected_type: str) -> "Value | ValueMismatch":
     return _convert_scalar(value, expected_type)
 
 
-def _convert_scalar(value: object, expected_type: str) -> "Value | ValueMismatch":
+def _convert_scalar(value: object, expected_type: str) -> Value | ValueMismatch:
     match expected_type, value:
         case "boolean", bool():
             return value
@@ -227,7 +227,7 @@ def _convert_scalar(value: object, expected_type: str) -> "Value | ValueMismatch
     return _type_mismatch(value, expected_type)
 
 
-def _convert_any(value: object, depth: int) -> "Value | ValueMismatch":
+def _convert_any(value: object, depth: int) -> Value | ValueMismatch:
     if depth > MAX_NESTING:
         return ValueMismatch(f"nested deeper than {MAX_NESTING}")
     if (type(value) is str and value.isascii()) or (type(value) is int and value in INT64):
@@ -290,7 +290,7 @@ def are_valid_scalars(values: Sequence[Any], types: set[type]) -> bool:
     return float not in types or all(math.isfinite(value) for value in values if type(value) is float)
 
 
-def type_of(value: "Value") -> str:
+def type_of(value: Value) -> str:
     """Return the narrowest type that a property with this value could be declared with."""
     match value:
         case None:
@@ -333,7 +333,7 @@ _JSON_TYPES = frozenset({str, int, float, bool, type(None)})
 """Types that are the same in JSON, which nearly all values have."""
 
 
-def to_plain_json(value: "Value") -> Any:
+def to_plain_json(value: Value) -> Any:
     """Convert a value to plain JSON for clients.
 
     Dates and times become strings; the catalog says which properties have such types.
@@ -356,7 +356,7 @@ def to_plain_json(value: "Value") -> Any:
     return str(value)
 
 
-def to_json(value: "Value") -> Any:
+def to_json(value: Value) -> Any:
     """Convert a value to JSON without loss.
 
     Types that JSON lacks become a map with one `$type` key; maps with such keys are escaped.
@@ -378,14 +378,14 @@ def to_json(value: "Value") -> Any:
     return value
 
 
-def properties_to_json(properties: "Mapping[str, Value]") -> dict[str, Any]:
+def properties_to_json(properties: Mapping[str, Value]) -> dict[str, Any]:
     """Convert properties to a JSON map. Most of them are the same in JSON."""
     if _JSON_TYPES.issuperset(map(type, properties.values())):
         return dict(properties)
     return {name: to_json(value) for name, value in properties.items()}
 
 
-def properties_from_json(properties: dict[str, Any]) -> "dict[str, Value]":
+def properties_from_json(properties: dict[str, Any]) -> dict[str, Value]:
     """Convert the properties in a JSON map, in place, and return them. Most of them are the same in JSON."""
     for name, value in properties.items():
         if type(value) not in _JSON_TYPES:
@@ -393,7 +393,7 @@ def properties_from_json(properties: dict[str, Any]) -> "dict[str, Value]":
     return properties
 
 
-def from_json(data: Any) -> "Value":
+def from_json(data: Any) -> Value:
     """Convert JSON back to the value. The inverse of `to_json`."""
     if type(data) in _JSON_TYPES:
         return data  # type: ignore[no-any-return]

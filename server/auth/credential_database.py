@@ -116,7 +116,7 @@ class CredentialDatabase:
             except SecretMismatchError:
                 message = f"{SECRET_FILE} is not the secret that the keys were created with"
                 return unavailable("KEYS_UNREADABLE", message, self.secret_hint)
-            except (sqlite3.Error, OSError):
+            except sqlite3.Error, OSError:
                 message = f"{KEYS_FILE} in the data directory is unusable"
                 return unavailable("KEYS_UNREADABLE", message, "check its permissions and the state of the disk")
 

@@ -44,7 +44,7 @@ class ReceiptKey:
         self._key = Ed25519PrivateKey.from_private_bytes(seed)
 
     @classmethod
-    def derive(cls, credentials: CredentialDatabase) -> "ReceiptKey | Refusal":
+    def derive(cls, credentials: CredentialDatabase) -> ReceiptKey | Refusal:
         seed = credentials.derive_key("erasure receipts")
         return seed if isinstance(seed, Refusal) else cls(seed)
 
@@ -66,7 +66,7 @@ def verify_receipt(receipt: str, public_pem: str) -> dict[str, Any] | Refusal:
     """Return the claims of a receipt, if it was signed with that key."""
     try:
         key = load_pem_public_key(public_pem.encode())
-    except (ValueError, UnsupportedAlgorithm):
+    except ValueError, UnsupportedAlgorithm:
         key = None
     if not isinstance(key, Ed25519PublicKey):
         return invalid("RECEIPT_INVALID", "the key is not one for receipts", "", "get it with `memql receipts key`")

@@ -7,7 +7,6 @@ allowed depends on the scopes.
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, field
 from enum import Enum
-from typing import TypeAlias
 
 from starlette.requests import HTTPConnection
 
@@ -139,7 +138,7 @@ class RateLimitRefusal(Refusal):
     seconds: int
 
 
-AuthenticationFunction: TypeAlias = Callable[[HTTPConnection, str | None], Awaitable[Identity | Refusal]]
+AuthenticationFunction = Callable[[HTTPConnection, str | None], Awaitable[Identity | Refusal]]
 """Authenticates a connection by its headers, or by credentials in the form `Bearer …` that were sent in another way."""
 
 LOCAL = Identity(Principal("local", admin=True, is_staff=True), frozenset(Scope), key="local", role=Role.ADMIN)

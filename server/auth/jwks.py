@@ -120,7 +120,7 @@ class JwksCache:
                 continue
             try:
                 key = PyJWK(entry)
-            except (PyJWTError, ValueError, TypeError, KeyError):
+            except PyJWTError, ValueError, TypeError, KeyError:
                 continue
             if key.algorithm_name in self._algorithms and isinstance(key.key_id, str):
                 keys[key.key_id] = key

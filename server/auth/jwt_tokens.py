@@ -67,7 +67,7 @@ class TokenVerifier:
             return InvalidCredentials("this token is longer than `auth.jwt.token_characters` allows")
         try:
             key_id = jwt.get_unverified_header(token).get("kid")
-        except (PyJWTError, RecursionError):  # deeply nested brackets are parsed before anything is verified
+        except PyJWTError, RecursionError:  # deeply nested brackets are parsed before anything is verified
             return InvalidCredentials("this is neither a key of this server nor a token")
         if not isinstance(key_id, str):
             return InvalidCredentials("this token does not name the key it was signed with (`kid`)")

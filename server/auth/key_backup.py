@@ -41,7 +41,7 @@ def read_key_files(data: Path) -> dict[str, str]:
         return {}
     try:
         files = {KEYS_FILE: _copy_database(data), SECRET_FILE: (data / SECRET_FILE).read_bytes()}
-    except (sqlite3.Error, OSError):
+    except sqlite3.Error, OSError:
         message = f"the API keys and accounts can't be read from {KEYS_FILE} and {SECRET_FILE}"
         hint = (
             "check their permissions; if one is damaged or missing, restore a backup to an empty directory, "

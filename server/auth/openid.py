@@ -60,7 +60,7 @@ class AuthorizationFlow:
         return f"{self.secret}.{self.expires_at}.{base64.urlsafe_b64encode(self.return_path.encode()).decode()}"
 
     @staticmethod
-    def decode(cookie: str) -> "AuthorizationFlow | None":
+    def decode(cookie: str) -> AuthorizationFlow | None:
         try:
             secret, expires_at, path = cookie.split(".")
             return AuthorizationFlow(
@@ -264,7 +264,7 @@ class OpenIdClient:
                     content += chunk
                     if len(content) > self._jwt.keyset_bytes:
                         return _unreachable("its response is longer than `auth.jwt.keyset_bytes`")
-        except (TimeoutError, httpx.TimeoutException):
+        except TimeoutError, httpx.TimeoutException:
             return _unreachable("no response within `auth.jwt.fetch_timeout_seconds`")
         except (httpx.HTTPError, httpx.InvalidURL) as error:
             return _unreachable(str(error) or type(error).__name__)

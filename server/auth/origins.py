@@ -43,7 +43,7 @@ def is_same_origin(origin: str, host: str) -> bool:
         port = page.port or _PORTS.get(page.scheme)
         target = urlsplit(f"//{host}")
         return bool(page.hostname) and page.hostname == target.hostname and port == (target.port or _PORTS[page.scheme])
-    except (ValueError, KeyError):
+    except ValueError, KeyError:
         return False
 
 

@@ -85,7 +85,7 @@ def list_accounts(connection: ConnectionOptions, output_format: FormatOption = "
     [bold]memql accounts list --tenant team --format json[/bold]
     """
 
-    async def request(client: "Client") -> "list[dict[str, Any]] | Refusal":
+    async def request(client: Client) -> list[dict[str, Any]] | Refusal:
         response = await client.execute(f"{{ accounts {{ {FIELDS} }} }}")
         return response["accounts"] if isinstance(response, dict) else response
 
@@ -175,7 +175,7 @@ def _print_invitation(
     from server.config.auth_settings import INVITATION_FRAGMENT
     from server.config.listener import local_url, normalize_base_path
 
-    async def request(client: "Client") -> "dict[str, Any] | Refusal":
+    async def request(client: Client) -> dict[str, Any] | Refusal:
         selection = f"... on InvitationPayload {{ invitation url account {{ {FIELDS} }} }}"
         payload = await client.mutate(mutation, selection, input_)
         if isinstance(payload, dict) and payload["url"] is None:

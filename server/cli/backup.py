@@ -77,7 +77,7 @@ def backup(
     print_note("The settings and admin.key are not part of the backup.")
 
 
-def _back_up_tenant(home: Path, storage: "BackupStorage", *, is_in_cluster: bool) -> dict[str, Any] | None:
+def _back_up_tenant(home: Path, storage: BackupStorage, *, is_in_cluster: bool) -> dict[str, Any] | None:
     """Back up the journals of a tenant. Return the fields of its row; None if a failure was printed."""
     from engine.database.backup.backup_log import BackupEntry, log_backup
     from engine.database.backup.tenant_backup import back_up_tenant
@@ -109,13 +109,13 @@ def _back_up_tenant(home: Path, storage: "BackupStorage", *, is_in_cluster: bool
     return None if has_failed else {"position": position, "new bytes": stored_bytes}
 
 
-def choose_place(place: str | None, settings: "Settings") -> str:
+def choose_place(place: str | None, settings: Settings) -> str:
     if not (place or settings.backup.target):
         raise typer.BadParameter("name a directory or a bucket, or set backup.target", param_hint="PLACE")
     return place or settings.backup.target
 
 
-def _back_up_continuously(settings: "Settings", storage: "BackupStorage", seconds: float) -> NoReturn:
+def _back_up_continuously(settings: Settings, storage: BackupStorage, seconds: float) -> NoReturn:
     """Begin a round every so many seconds, and a last one after SIGTERM. A failure is printed when it begins."""
     from engine.runtime.clock import SystemClock
     from server.backup.continuous import ContinuousBackup

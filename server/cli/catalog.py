@@ -57,7 +57,7 @@ def catalog(
         exit_with_problems([f"NOT_WRITTEN: {out} can't be written"])
 
 
-def load_catalog(file: str | None, connection: ConnectionOptions) -> "Catalog":
+def load_catalog(file: str | None, connection: ConnectionOptions) -> Catalog:
     """Return the catalog from `file`, or of the tenant on the server. Exit if that fails."""
     from memql.catalog.catalog_json import catalog_from_json
     from memql.errors import Refusal
@@ -74,7 +74,7 @@ def load_catalog(file: str | None, connection: ConnectionOptions) -> "Catalog":
     return result
 
 
-async def fetch_catalog(client: "Client") -> "dict[str, Any] | Refusal":
+async def fetch_catalog(client: Client) -> dict[str, Any] | Refusal:
     """Return the catalog of the client's tenant as JSON, for `catalog_from_json`."""
     response = await client.execute(CATALOG_QUERY)
     if not isinstance(response, dict):

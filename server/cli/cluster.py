@@ -172,7 +172,7 @@ def unpin_tenant(connection: ConnectionOptions, name: TenantName) -> None:
 
 
 def _mutate(connection: ConnectionOptions, mutation: str, **input_: str | None) -> None:
-    async def request(client: "Client") -> "dict[str, Any] | Refusal":
+    async def request(client: Client) -> dict[str, Any] | Refusal:
         client.address_node()
         return await client.mutate(mutation, "", input_)
 
@@ -189,7 +189,7 @@ def _fetch_tenants(connection: ConnectionOptions) -> list[dict[str, Any]]:
 def _fetch_cluster(connection: ConnectionOptions, query: str) -> dict[str, Any]:
     """Return the field `cluster`. Exit with the code for an unavailable cluster if there is no response."""
 
-    async def request(client: "Client") -> "dict[str, Any] | Refusal":
+    async def request(client: Client) -> dict[str, Any] | Refusal:
         client.address_node()
         return await client.execute(query)
 

@@ -177,7 +177,7 @@ def codegen(
     )
 
 
-def _generate_functions(texts: Mapping[str, str], lang: "Language", catalog: "Catalog") -> Mapping[str, str]:
+def _generate_functions(texts: Mapping[str, str], lang: Language, catalog: Catalog) -> Mapping[str, str]:
     """Generate functions from queries."""
     from server.codegen.generator import generate_functions
 
@@ -185,7 +185,7 @@ def _generate_functions(texts: Mapping[str, str], lang: "Language", catalog: "Ca
 
 
 def _generate_client(
-    texts: dict[str, str], lang: "Language", schema_file: str | None, typedefs_file: str | None, trusted: bool
+    texts: dict[str, str], lang: Language, schema_file: str | None, typedefs_file: str | None, trusted: bool
 ) -> Mapping[str, str]:
     """Generate a client from operations."""
     from server.codegen.generator import generate_client
@@ -206,7 +206,7 @@ def _generate_client(
     return _files_or_exit(generate_client(texts, schema, lang, trusted), texts)
 
 
-def _files_or_exit(code: "GeneratedCode", texts: Mapping[str, str]) -> Mapping[str, str]:
+def _files_or_exit(code: GeneratedCode, texts: Mapping[str, str]) -> Mapping[str, str]:
     """Return the generated files. Exit with all problems if there are any."""
     for name, problems in code.problems.items():
         _print_problems(problems, name, texts[name])
@@ -271,7 +271,7 @@ def _read_files(files: list[str]) -> dict[str, str]:
 def _read_if_exists(path: Path) -> str | None:
     try:
         return read_text(path)
-    except (OSError, UnicodeDecodeError):
+    except OSError, UnicodeDecodeError:
         return None
 
 
@@ -283,7 +283,7 @@ def _write_file(path: Path, text: str) -> None:
         exit_with_problems([f"NOT_WRITTEN: {path} can't be written"])
 
 
-def _print_problems(problems: "Sequence[Problem]", name: str, text: str) -> None:
+def _print_problems(problems: Sequence[Problem], name: str, text: str) -> None:
     from memql.errors import render_problem
 
     for problem in problems:

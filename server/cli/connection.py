@@ -152,7 +152,7 @@ class Client:
             return unavailable("UNREACHABLE", f"can't connect to {self.url}", "is the server running? `memql serve`")
         except httpx.TimeoutException:
             return unavailable("NO_ANSWER", f"{self.url} did not respond in time", "retry, or request less at once")
-        except (httpx.HTTPError, httpx.InvalidURL):
+        except httpx.HTTPError, httpx.InvalidURL:
             message = f"{self.url} closed the connection before it responded"
             return unavailable("CUT_OFF", message, "was the server stopped?")
         try:

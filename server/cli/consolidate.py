@@ -34,7 +34,7 @@ class _Progress:
     claim_count: int = 0
     tool_call_count: int = 0
     rejections: Counter[str] = field(default_factory=Counter)
-    refusal: "Refusal | None" = None
+    refusal: Refusal | None = None
 
 
 def consolidate(
@@ -90,8 +90,8 @@ def consolidate(
 
 
 async def _consolidate(
-    client: "Client", after: str | None, max_model_calls: int, *, dry_run: bool, only_types: bool
-) -> "_Progress | Refusal":
+    client: Client, after: str | None, max_model_calls: int, *, dry_run: bool, only_types: bool
+) -> _Progress | Refusal:
     """Read all events after the one with the id `after`, or as many as can be read now."""
     from server.importers.recorder import wait_for_memories
 
@@ -126,7 +126,7 @@ async def _consolidate(
                 return progress
 
 
-async def _read_next_events(client: "Client", input_: dict[str, Any]) -> "dict[str, Any] | Refusal":
+async def _read_next_events(client: Client, input_: dict[str, Any]) -> dict[str, Any] | Refusal:
     payload = await client.mutate("consolidate", SELECTION, input_)
     if isinstance(payload, dict) or "toolCallCount" not in payload.problems[0].message:
         return payload

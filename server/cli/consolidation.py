@@ -11,7 +11,7 @@ PROGRESS_SECONDS = 0.5
 """Time before the first look at the progress, and between two of them. Most waits are shorter."""
 
 
-async def show_consolidation(execute: Callable[[str], Awaitable[Any]], request: Awaitable[T]) -> T:
+async def show_consolidation[T](execute: Callable[[str], Awaitable[Any]], request: Awaitable[T]) -> T:
     """Return the result of a request that waits for memories. Meanwhile a terminal shows how many events are
     left, which `execute` asks the server."""
     import asyncio

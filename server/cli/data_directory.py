@@ -19,7 +19,7 @@ TenantFilter = Annotated[str | None, typer.Option("--tenant", metavar="NAME", he
 
 
 @contextmanager
-def lock_directory(settings: "Settings", command: str, url: str = "") -> Iterator[None]:
+def lock_directory(settings: Settings, command: str, url: str = "") -> Iterator[None]:
     """Lock the data directory for one command. If it is in use, exit and name the process that has it. `url` is the
     address at which the command serves it."""
     from engine.database.journal.directory_lock import DirectoryInUse, DirectoryLock
@@ -36,7 +36,7 @@ def lock_directory(settings: "Settings", command: str, url: str = "") -> Iterato
         yield
 
 
-def create_data_directory_above(settings: "Settings", model_directory: Path) -> None:
+def create_data_directory_above(settings: Settings, model_directory: Path) -> None:
     """Create the data directory that a model is installed in, if any. As a mere parent of the model it would be
     readable by everybody, and so would its later tenants."""
     from engine.runtime.durable_files import create_data_directory
@@ -48,7 +48,7 @@ def create_data_directory_above(settings: "Settings", model_directory: Path) -> 
                 create_data_directory(data)
 
 
-def find_tenants(settings: "Settings", tenant_name: str | None = None) -> dict[str, Path]:
+def find_tenants(settings: Settings, tenant_name: str | None = None) -> dict[str, Path]:
     """Return the directories of all tenants by name, or of one tenant. Exit if there is none."""
     from engine.tenant.partitions.journals import parse_journal_name
     from engine.tenant.tenant_source import is_journal_name
@@ -70,7 +70,7 @@ def find_tenants(settings: "Settings", tenant_name: str | None = None) -> dict[s
 
 
 @contextmanager
-def show_progress(label: str) -> "Iterator[ProgressCallback]":
+def show_progress(label: str) -> Iterator[ProgressCallback]:
     """Show a progress bar on a terminal; print nothing elsewhere."""
     from rich.progress import MofNCompleteColumn
 

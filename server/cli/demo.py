@@ -110,7 +110,7 @@ def run_demo(settings: Settings, url: str) -> Iterator[str]:
         yield f"demo: {problem}"
     except subprocess.TimeoutExpired:
         yield f"demo: a command took too long; check the server at {url}/readyz"
-    except (OSError, LookupError, orjson.JSONDecodeError):
+    except OSError, LookupError, orjson.JSONDecodeError:
         yield f"demo: the examples in {abbreviate_home(examples)} are incomplete or damaged"
 
 
@@ -164,7 +164,7 @@ async def _create_tenant(tenant: str, url: str, key: str) -> None:
         _require(await _require(client).mutate("createTenant", "", {"name": tenant}))
 
 
-def _require(result: T | Refusal) -> T:
+def _require[T](result: T | Refusal) -> T:
     if isinstance(result, Refusal):
         raise DemoError(result)
     return result

@@ -51,7 +51,7 @@ def doctor(
         raise typer.Exit(ExitCode.FAILED)
 
 
-def _run_checks(settings: "Settings", url: str | None) -> "Iterator[tuple[str, Finding]]":
+def _run_checks(settings: Settings, url: str | None) -> Iterator[tuple[str, Finding]]:
     from server.diagnosis import calls, cluster, files, languages, load, model_backlog, models, network, partitions
     from server.diagnosis.finding import Finding
 

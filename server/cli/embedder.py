@@ -44,7 +44,7 @@ def install_embedder(
         install_local_embedder(options.settings, source)
 
 
-def install_local_embedder(settings: "Settings", source: Path | None = None) -> None:
+def install_local_embedder(settings: Settings, source: Path | None = None) -> None:
     """Install the local model that the settings select, unless it is there. Exit if that fails."""
     from engine.embedding.minilm import check_installation
     from engine.embedding.minilm_install import install
@@ -131,7 +131,7 @@ def try_embedder(
 
 
 @contextmanager
-def _show_progress(title: str) -> "Iterator[ProgressCallback]":
+def _show_progress(title: str) -> Iterator[ProgressCallback]:
     """Show a progress bar on a terminal, or else print a line for each step."""
     from rich.progress import DownloadColumn
 

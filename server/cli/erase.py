@@ -118,7 +118,7 @@ def erase(
     if receipt and not dry_run:
         _append_text(receipt, "")  # Find out before anything is erased whether the file can be written.
 
-    async def run(client: "Client") -> "_Erasure | Refusal":
+    async def run(client: Client) -> _Erasure | Refusal:
         from memql.errors import Refusal, invalid
 
         arguments: dict[str, Any] = {"selection": selection, "keepMentionedEntities": bool(imported)}
@@ -160,7 +160,7 @@ class _Erasure:
     may_leave_fragments: bool = False
 
 
-async def _find_imported_items(client: "Client", files: list[str], options: "ReadOptions") -> "list[str] | Refusal":
+async def _find_imported_items(client: Client, files: list[str], options: ReadOptions) -> list[str] | Refusal:
     """Return the IDs of the items that were imported from these files."""
     from dataclasses import replace
     from datetime import UTC
@@ -174,8 +174,8 @@ async def _find_imported_items(client: "Client", files: list[str], options: "Rea
 
 
 async def _erase_all(
-    client: "Client", input_: Mapping[str, Any], erasure: _Erasure, receipt: Path | None
-) -> "_Erasure | Refusal":
+    client: Client, input_: Mapping[str, Any], erasure: _Erasure, receipt: Path | None
+) -> _Erasure | Refusal:
     """Repeat the request until nothing of the selection is left, since the server erases a limited number at once."""
     from memql.client.hook_files import delete_hook_files
     from memql.errors import Refusal

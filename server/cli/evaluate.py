@@ -197,8 +197,8 @@ def _measure_recall(results: Sequence[Mapping[str, Any]]) -> dict[str, float]:
 
 
 async def _evaluate(
-    client: "Client", questions: Sequence[Question], search_input: Mapping[str, Any], budgets: Sequence[int]
-) -> "tuple[list[dict[str, Any]], list[contexts.Trial]] | Refusal":
+    client: Client, questions: Sequence[Question], search_input: Mapping[str, Any], budgets: Sequence[int]
+) -> tuple[list[dict[str, Any]], list[contexts.Trial]] | Refusal:
     """Search for each question. Return a row for each expected memory, and the contexts at these budgets."""
     from server.importers.recorder import wait_for_memories
 
@@ -227,7 +227,7 @@ def _read_previous(path: Path) -> dict[str, Any]:
 
     try:
         result = orjson.loads(read_text(path))
-    except (OSError, ValueError):
+    except OSError, ValueError:
         result = None
     if not isinstance(result, dict) or not {"recall", "results"} <= result.keys():
         exit_with_problems([f"{path} is not the output of `memql evaluate --format json`"], ExitCode.USAGE)

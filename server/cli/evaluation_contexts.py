@@ -36,7 +36,7 @@ class Trial:
     max_tokens: int
     context: Mapping[str, Any]
     answer: str | None = None
-    verdict: "Verdict | None" = None
+    verdict: Verdict | None = None
 
     def find_missing(self) -> Iterator[dict[str, Any]]:
         """Yield the evidence that the context lacks. It doesn't lack what another of its lines says."""
@@ -63,7 +63,7 @@ def _read_time() -> str:
 
 
 async def read_contexts(
-    client: "Client", questions: Sequence[Question], search_input: Mapping[str, Any], budgets: Sequence[int]
+    client: Client, questions: Sequence[Question], search_input: Mapping[str, Any], budgets: Sequence[int]
 ) -> list[Trial]:
     """Return a trial for each budget and question. Exit if the server refuses one."""
     valid_at = _read_time()
@@ -82,7 +82,7 @@ async def read_contexts(
     return trials
 
 
-async def _read_trial(client: "Client", question: Question, search_input: Mapping[str, Any], budget: int) -> Trial:
+async def _read_trial(client: Client, question: Question, search_input: Mapping[str, Any], budget: int) -> Trial:
     variables = {
         "input": {**search_input, **question.search_input, "text": question.text},
         "maxTokens": budget,
@@ -94,14 +94,14 @@ async def _read_trial(client: "Client", question: Question, search_input: Mappin
     return Trial(question, budget, response["promptContext"])
 
 
-async def _execute(client: "Client", question: Question, document: str, **variables: Any) -> dict[str, Any]:
+async def _execute(client: Client, question: Question, document: str, **variables: Any) -> dict[str, Any]:
     response = await client.execute(document, **variables)
     if not isinstance(response, dict):
         exit_with_problems([f"{question.location}: {problem}" for problem in response.problems])
     return response
 
 
-def create_model(settings: "Settings", questions: Sequence[Question]) -> "LanguageModel":
+def create_model(settings: Settings, questions: Sequence[Question]) -> LanguageModel:
     """Return the language model of the settings. Exit if there is none, or nothing for it to answer."""
     from engine.runtime.clock import SystemClock
     from server.config.fact_extractor_choice import create_language_model
@@ -114,7 +114,7 @@ def create_model(settings: "Settings", questions: Sequence[Question]) -> "Langua
     return create_language_model(settings, SystemClock())
 
 
-def add_answers(model: "LanguageModel", trials: Sequence[Trial]) -> list[str]:
+def add_answers(model: LanguageModel, trials: Sequence[Trial]) -> list[str]:
     """Let the model answer and judge the trials. Stop at its first failure and return the problems, so that the calls
     that were paid for still count."""
     from engine.memory.llm.answer_writer import judge_answer, write_answer

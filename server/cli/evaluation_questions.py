@@ -21,7 +21,7 @@ _FIELDS = ("question", "user", "expected", *_NEED_FIELDS, "answer", "now", "rece
 class Question:
     """A question, the items that a search for it should find, and further fields of the search's input."""
 
-    location: "Location"
+    location: Location
     text: str
     expected: Sequence[str | Mapping[str, Any]]
     search_input: Mapping[str, Any]
@@ -74,7 +74,7 @@ def _parse_questions(source: BinaryIO, name: str) -> tuple[list[Question], list[
     return questions, problems
 
 
-def _create_question(location: "Location", data: Mapping[str, Any]) -> Question:
+def _create_question(location: Location, data: Mapping[str, Any]) -> Question:
     search_input = {field: value for field, value in data.items() if field in _SEARCH_FIELDS}
     records = [
         {"kind": kind, "key": str(key)} for kind, keys in data.get("records", {}).items() for key in _to_list(keys)

@@ -32,8 +32,8 @@ def parse_item_reference(value: str | Mapping[str, Any]) -> Mapping[str, Any]:
 
 
 async def find_expected_hits(
-    client: "Client", search_input: Mapping[str, Any], items: Sequence[str | Mapping[str, Any]]
-) -> "list[dict[str, Any]] | Refusal":
+    client: Client, search_input: Mapping[str, Any], items: Sequence[str | Mapping[str, Any]]
+) -> list[dict[str, Any]] | Refusal:
     """Return a row for each of these items: its place among the hits, or why it isn't one."""
     references = [parse_item_reference(item) for item in items]
     response = await client.execute(EXPECTED_HITS_QUERY, input=search_input, items=references)

@@ -71,7 +71,7 @@ def export(
     if labels:
         raise typer.BadParameter("it needs --to graphml", param_hint="--label")
 
-    async def write_lines(client: "Client") -> dict[str, Any]:
+    async def write_lines(client: Client) -> dict[str, Any]:
         with _open_output(file) as output:
             return await _read_export(
                 client, file, lambda line: output.write(orjson.dumps(line, option=orjson.OPT_APPEND_NEWLINE)),
@@ -86,7 +86,7 @@ def export(
 
 
 async def _read_export(
-    client: "Client", file: str, on_line: Callable[[dict[str, Any]], object], *, history: bool, vectors: bool
+    client: Client, file: str, on_line: Callable[[dict[str, Any]], object], *, history: bool, vectors: bool
 ) -> dict[str, Any]:
     """Pass each line of an export to `on_line`, and return the first. Exit if the export is refused."""
     from memql.errors import Refusal
@@ -123,7 +123,7 @@ async def _read_export(
     return await read_all_journals(header, read_journal, on_line, vectors=vectors)
 
 
-async def _write_graph(client: "Client", file: str, labels: set[str]) -> None:
+async def _write_graph(client: Client, file: str, labels: set[str]) -> None:
     from engine.runtime.clock import SystemClock
     from server.graphml.writer import GraphSelection, write_graphml
 

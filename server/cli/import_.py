@@ -199,7 +199,7 @@ def import_files(
         print_rows([import_export(connection, exports[0], dry_run=dry_run, wait=wait)], output_format)
         return
 
-    async def record(client: "Client") -> "tuple[list[dict[str, Any]], Refusal | None]":
+    async def record(client: Client) -> tuple[list[dict[str, Any]], Refusal | None]:
         from server.importers.recorder import LineRecorder
 
         recorder = LineRecorder(client, print_refused_line, owner, domain and domain.upper(), strict)
@@ -238,10 +238,10 @@ def create_read_options(
     stream: str | None,
     owner: str | None,
     zone_name: str | None,
-    date_order: "DateOrder | None",
+    date_order: DateOrder | None,
     encoding: str | None,
     source_format: str | None,
-) -> "ReadOptions":
+) -> ReadOptions:
     """Check the options that say how to read the files, and return them with the limits."""
     from server.importers.formats import FORMATS
     from server.importers.sources import ReadOptions, is_encoding
@@ -273,8 +273,8 @@ def create_read_options(
 
 
 async def _record_files(
-    recorder: "LineRecorder", inputs: "InputFiles", waits: bool
-) -> "tuple[list[dict[str, Any]], Refusal | None]":
+    recorder: LineRecorder, inputs: InputFiles, waits: bool
+) -> tuple[list[dict[str, Any]], Refusal | None]:
     """Record the lines of all files and return the counts of each. With `waits`, also wait until they are consolidated
     into memories, and return the refusal if that fails."""
     from server.cli.importers.input_files import print_remarks
@@ -313,12 +313,12 @@ async def _record_files(
     return rows, await _wait_for_memories(recorder) if waits else None
 
 
-def _format_counts(counts: "ImportCounts") -> str:
+def _format_counts(counts: ImportCounts) -> str:
     return f"{counts.recorded_lines:,} recorded, {counts.known_lines:,} known already, {counts.refused_lines:,} refused"
 
 
 @contextmanager
-def _show_progress(input_file: "InputFile") -> "Iterator[Callable[[ImportCounts], None]]":
+def _show_progress(input_file: InputFile) -> Iterator[Callable[[ImportCounts], None]]:
     """Show a progress bar on a terminal, or else print a line from time to time."""
     from rich.markup import escape
     from rich.progress import TaskProgressColumn, TextColumn, TimeElapsedColumn
@@ -332,7 +332,7 @@ def _show_progress(input_file: "InputFile") -> "Iterator[Callable[[ImportCounts]
             escape(replace_control_characters(Path(input_file.name).name)), total=input_file.size, counts=""
         )
 
-        def update(counts: "ImportCounts") -> None:
+        def update(counts: ImportCounts) -> None:
             nonlocal printed_at
             text = _format_counts(counts)
             bar.update(task, completed=input_file.read_bytes, counts=text)
@@ -344,7 +344,7 @@ def _show_progress(input_file: "InputFile") -> "Iterator[Callable[[ImportCounts]
         yield update
 
 
-async def _wait_for_memories(recorder: "LineRecorder") -> "Refusal | None":
+async def _wait_for_memories(recorder: LineRecorder) -> Refusal | None:
     from server.importers.recorder import wait_for_memories
 
     return await show_consolidation(recorder.client.execute, wait_for_memories(recorder.client, recorder.position))

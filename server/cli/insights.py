@@ -35,7 +35,7 @@ def update_insights(
     """
     from server.cli.data_directory import show_progress
 
-    async def run(client: "Client") -> "list[dict[str, Any]] | Refusal":
+    async def run(client: Client) -> list[dict[str, Any]] | Refusal:
         if not isinstance(response := await client.execute("{ position(waitForMemories: true) }"), dict):
             return response
         client.wait_without_limit()

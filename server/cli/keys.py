@@ -117,7 +117,7 @@ def revoke_key(connection: ConnectionOptions, id_: KeyId) -> None:
     typer.echo(f"{key['id']} ({key['name']}) is revoked")
 
 
-async def _fetch_keys(client: "Client") -> "list[dict[str, Any]] | Refusal":
+async def _fetch_keys(client: Client) -> list[dict[str, Any]] | Refusal:
     response = await client.execute(f"{{ keys {{ {FIELDS} tenant }} }}")
     return response["keys"] if isinstance(response, dict) else response
 

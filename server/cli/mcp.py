@@ -57,7 +57,7 @@ def serve_mcp(
         exit_with_problems(refusal.problems)
 
 
-async def _serve(connection: ConnectionOptions, result_form: str | None) -> "Refusal | None":
+async def _serve(connection: ConnectionOptions, result_form: str | None) -> Refusal | None:
     async with AsyncExitStack() as stack:
         session = _Session(connection, stack)
         if refusal := await session.connect():
@@ -89,7 +89,7 @@ class _Session:
         self._client: Client | None = None
         self._server = None if connection.url else stack.enter_context(closing(_use_local_server(connection)))
 
-    async def connect(self) -> "Refusal | None":
+    async def connect(self) -> Refusal | None:
         from memql.client import UnavailableError
         from memql.errors import Refusal, unavailable
         from server.cli.connection import connect
@@ -108,7 +108,7 @@ class _Session:
         self._client = client
         return None
 
-    async def execute(self, document: str, **variables: Any) -> "dict[str, Any] | Refusal":
+    async def execute(self, document: str, **variables: Any) -> dict[str, Any] | Refusal:
         from memql.errors import Refusal
 
         assert self._client
@@ -119,7 +119,7 @@ class _Session:
         return result
 
 
-def _use_local_server(options: ConnectionOptions) -> "LocalServer":
+def _use_local_server(options: ConnectionOptions) -> LocalServer:
     """Return this command's use of the server of the data directory. One that it starts is like `memql serve`."""
     from memql.client.local_server import LocalServer
     from memql.errors import Problem

@@ -132,7 +132,7 @@ def measure_model(
     print_rows(rows, output_format)
 
 
-def _summarize(result: "Measurement") -> dict[str, float | None]:
+def _summarize(result: Measurement) -> dict[str, float | None]:
     return {
         "messages": result.messages, "labels": result.expected, "found": result.found, "facts": result.facts,
         "right": result.right, "recall": round(result.found / result.expected, 2) if result.expected else None,
@@ -141,7 +141,7 @@ def _summarize(result: "Measurement") -> dict[str, float | None]:
     }  # fmt: skip
 
 
-def _print_notes(method: str, result: "Measurement", *, details: bool) -> None:
+def _print_notes(method: str, result: Measurement, *, details: bool) -> None:
     for message, count in Counter(problem.message for problem in result.rejections).most_common():
         print_note(f"{method}, {count} rejected: {message}")
     for event, fact in result.unlabelled if details else ():
@@ -149,7 +149,7 @@ def _print_notes(method: str, result: "Measurement", *, details: bool) -> None:
         print_note(f"{method}, no label: {statement!r} from {event.properties['content']!r}")
 
 
-def print_facts(facts: "Sequence[ExtractedFact]", text: str, output_format: FormatOption) -> None:
+def print_facts(facts: Sequence[ExtractedFact], text: str, output_format: FormatOption) -> None:
     """Print the facts of a text, without the columns that are empty."""
     from memql.types.values import iso
 

@@ -10,7 +10,7 @@ from dataclasses import dataclass, is_dataclass
 from enum import IntEnum
 from functools import cached_property, partial, wraps
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Any, NoReturn, TypeVar
+from typing import TYPE_CHECKING, Annotated, Any, NoReturn
 
 import orjson
 import typer
@@ -23,7 +23,6 @@ if TYPE_CHECKING:
     from server.cli.connection import Client
     from server.config.settings import LoadedSettings, Settings
 
-T = TypeVar("T")
 Command = Callable[..., None]
 
 
@@ -57,7 +56,7 @@ class SettingsOptions:
     ] = None
 
     @cached_property
-    def loaded_settings(self) -> "LoadedSettings":
+    def loaded_settings(self) -> LoadedSettings:
         """The settings from these options, the environment and the settings file. Exit if they have errors."""
         from memql.errors import Refusal
         from server.config.settings import load_settings
@@ -76,7 +75,7 @@ class SettingsOptions:
         return loaded_settings
 
     @property
-    def settings(self) -> "Settings":
+    def settings(self) -> Settings:
         return self.loaded_settings.settings
 
 
@@ -149,16 +148,16 @@ class ConnectionOptions(DataOptions):
         }
         return [word for flag, value in options.items() if value for word in (flag, value)]
 
-    def run(self, command: str, request: "Callable[[Client], Awaitable[T | Refusal]]") -> T:
+    def run[T](self, command: str, request: Callable[[Client], Awaitable[T | Refusal]]) -> T:
         """Connect to the server for `command` and return the result of `request`. Exit with the reason if the
         connection or the request is refused."""
         return run_client(self.loaded_settings, command, request, self.url, self.tenant, self.request_headers)
 
 
-def run_client(
-    loaded_settings: "LoadedSettings",
+def run_client[T](
+    loaded_settings: LoadedSettings,
     command: str,
-    request: "Callable[[Client], Awaitable[T | Refusal]]",
+    request: Callable[[Client], Awaitable[T | Refusal]],
     url: str | None = None,
     tenant: str | None = None,
     request_headers: Mapping[str, str] | None = None,
@@ -243,7 +242,7 @@ def parse_json_object(text: str, option: str) -> dict[str, Any]:
 # Leaving
 
 
-def exit_with_problems(problems: "Sequence[Problem | str]", code: ExitCode = ExitCode.FAILED) -> NoReturn:
+def exit_with_problems(problems: Sequence[Problem | str], code: ExitCode = ExitCode.FAILED) -> NoReturn:
     """Exit with `code`, after one line on stderr for each problem."""
     for problem in problems:
         typer.echo(replace_control_characters(f"memql: {problem}"), err=True)

@@ -162,7 +162,7 @@ def print_note(text: str) -> None:
     typer.echo(typer.style(replace_control_characters(text), dim=True), err=True)
 
 
-def create_progress_bar(*columns: "ProgressColumn") -> "Progress":
+def create_progress_bar(*columns: ProgressColumn) -> Progress:
     """Create a progress bar with these columns after its label. It is shown on a terminal only."""
     from rich import progress
     from rich.console import Console

@@ -78,7 +78,7 @@ def query(
     if explain and not EXPLAIN_PREFIX.match(statement):
         statement = f"EXPLAIN {statement}"
 
-    async def send(client: "Client") -> "dict[str, Any] | Refusal":
+    async def send(client: Client) -> dict[str, Any] | Refusal:
         outcome = await run_statement(client, statement, parameters, wait_for_memories=wait and not explain)
         if not isinstance(outcome, dict) and find_transactions(problem.hint for problem in outcome.problems):
             exit_with_problems(outcome.problems, ExitCode.PARTLY)
@@ -102,7 +102,7 @@ def _prepare_script(
     start_at: str | None,
     *,
     explain: bool,
-) -> "Script":
+) -> Script:
     """Check a script, its files and its options. Exit if it can't be run."""
     from server.cli.scripts.csv_files import ImportDirectory
     from server.cli.scripts.preparation import StartPoint, prepare_script
@@ -125,14 +125,12 @@ def _prepare_script(
     return script
 
 
-def _run_script(
-    connection: ConnectionOptions, script: "Script", output_format: OutputFormat, *, wait: bool
-) -> ExitCode:
+def _run_script(connection: ConnectionOptions, script: Script, output_format: OutputFormat, *, wait: bool) -> ExitCode:
     from engine.runtime.clock import SystemClock
     from server.cli.scripts.requests import RequestSender
     from server.cli.scripts.runner import ScriptRun
 
-    async def run(client: "Client") -> ExitCode:
+    async def run(client: Client) -> ExitCode:
         sender = RequestSender(client, SystemClock())
         if await ScriptRun(script, sender, output_format, connection.arguments, wait).execute():
             return ExitCode.OK
@@ -146,7 +144,7 @@ def _read_parameters(assignments: list[str], file: str | None) -> dict[str, Any]
     if file is not None:
         try:
             data = orjson.loads(decode_text(sys.stdin.buffer.read()) if file == "-" else read_text(file))
-        except (OSError, ValueError):
+        except OSError, ValueError:
             data = None
         if not isinstance(data, dict):
             exit_with_problems([f"NO_PARAMETERS: {file} is not a JSON object"], ExitCode.USAGE)

@@ -36,7 +36,7 @@ def rebuild(
     homes = find_tenants(options.settings, tenant).values()
     names = [name for home in homes for name in find_journals(home.parent, home.name)]
 
-    async def rebuild_all(client: "Client") -> "Refusal | None":
+    async def rebuild_all(client: Client) -> Refusal | None:
         for name in names:
             tenant_name, partition = parse_journal_name(name)
             client.select_tenant(tenant_name)
@@ -54,8 +54,8 @@ def rebuild(
 
 
 async def _wait_for_stores(
-    client: "Client", tenant: str, stores: list[str], on_progress: "ProgressCallback"
-) -> "Refusal | None":
+    client: Client, tenant: str, stores: list[str], on_progress: ProgressCallback
+) -> Refusal | None:
     """Wait until the stores are rebuilt. Exit if one of them fails."""
     import asyncio
 

@@ -61,7 +61,7 @@ def _recover_journal(options: DataOptions, tenant: str, journal: str, directory:
         )
         raise typer.Exit(ExitCode.DAMAGE)
 
-    async def recover_tenant(client: "Client") -> "dict[str, Any] | Refusal":
+    async def recover_tenant(client: Client) -> dict[str, Any] | Refusal:
         client.wait_without_limit()
         return await client.mutate("recoverTenant", SELECTION, {"name": tenant})
 

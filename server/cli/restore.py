@@ -82,7 +82,7 @@ def restore(
         if tenant is None and not rehearse:
             _restore_keys(options.settings, server["keys"])
 
-        async def restore_all(client: "Client") -> "list[dict[str, Any]] | Refusal":
+        async def restore_all(client: Client) -> list[dict[str, Any]] | Refusal:
             response = await client.execute("{ tenants { name position } }")
             if isinstance(response, Refusal):
                 return response
@@ -116,7 +116,7 @@ def restore(
         raise typer.Exit(ExitCode.PARTLY if rows else ExitCode.FAILED)
 
 
-def _restore_keys(settings: "Settings", keys: dict[str, str]) -> None:
+def _restore_keys(settings: Settings, keys: dict[str, str]) -> None:
     """Restore the API keys and accounts unless the data directory has its own, and say which apply."""
     from engine.runtime.refusals import RefusedError
     from memql.errors import unavailable
@@ -139,7 +139,7 @@ def _restore_keys(settings: "Settings", keys: dict[str, str]) -> None:
         )
 
 
-def _waive_key_if_empty(loaded: "LoadedSettings") -> "LoadedSettings":
+def _waive_key_if_empty(loaded: LoadedSettings) -> LoadedSettings:
     """Return settings with which this command needs no key if it opens a data directory without tenants: that has no
     `admin.key` yet, and nothing to protect. A running server decides by its own settings."""
     from server.backup.schedule import has_tenants
@@ -151,7 +151,7 @@ def _waive_key_if_empty(loaded: "LoadedSettings") -> "LoadedSettings":
     return LoadedSettings(loaded.settings.model_copy(update={"auth": auth}), loaded.origins)
 
 
-def _rehearse(settings: "Settings", sources: "Sequence[RestoreSource]", keys: dict[str, str]) -> list[dict[str, Any]]:
+def _rehearse(settings: Settings, sources: Sequence[RestoreSource], keys: dict[str, str]) -> list[dict[str, Any]]:
     """Rehearse the restore of the keys, and of one tenant after the other. Return a row for each that succeeds."""
     import tempfile
 
@@ -195,8 +195,8 @@ def _parse_end(as_of: str | None, *, is_single: bool) -> dict[str, int]:
 
 
 def _restore_tenant(
-    settings: "Settings", source: "RestoreSource", on_progress: "ProgressCallback", draft: Path
-) -> "RestoredJournal":
+    settings: Settings, source: RestoreSource, on_progress: ProgressCallback, draft: Path
+) -> RestoredJournal:
     from engine.environment import Environment
     from engine.runtime.clock import SystemClock
     from engine.tenant.partitions.restore import restore_tenant
@@ -212,14 +212,14 @@ def _restore_tenant(
 
 
 async def install_tenant(
-    client: "Client",
-    settings: "Settings",
+    client: Client,
+    settings: Settings,
     name: str,
     source: str,
-    write_journal: "Callable[[Path], RestoredJournal]",
+    write_journal: Callable[[Path], RestoredJournal],
     *,
     replace: bool = False,
-) -> "dict[str, Any] | Refusal":
+) -> dict[str, Any] | Refusal:
     """Make a tenant from the journal that `write_journal` writes to a directory, beside those in service, and put it in
     place in one step. `source` is its name where the journal comes from. Return a row to print."""
     from engine.database.backup.workspace import RestoreWorkspace
@@ -238,7 +238,7 @@ async def install_tenant(
     return payload if isinstance(payload, Refusal) else describe_journal(name, journal)
 
 
-def describe_journal(name: str | None, journal: "RestoredJournal") -> dict[str, Any]:
+def describe_journal(name: str | None, journal: RestoredJournal) -> dict[str, Any]:
     """Return the row to print for a restored tenant; without a name if it was only checked."""
     from memql.types.values import iso
 

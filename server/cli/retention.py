@@ -111,7 +111,7 @@ def add_rule(
     """
     rule = _to_rule(query, template, days, threshold, all_owners)
 
-    async def run(client: "Client") -> "dict[str, Any] | Refusal":
+    async def run(client: Client) -> dict[str, Any] | Refusal:
         properties: dict[str, Any] = {"name": name, "query": query} | ({"all_owners": True} if all_owners else {})
         if erase_after:
             properties["erase_after_days"] = erase_after
@@ -177,7 +177,7 @@ def apply_rules(
     [bold]memql retention apply --dry-run[/bold]
     """
 
-    async def run(client: "Client") -> "dict[str, dict[str, Any]] | Refusal":
+    async def run(client: Client) -> dict[str, dict[str, Any]] | Refusal:
         results: dict[str, dict[str, Any]] = {}
         while True:
             payload = await client.mutate("applyRetentionRules", RESULT_PAYLOAD, {"dryRun": dry_run})
@@ -210,7 +210,7 @@ def remove_rule(connection: ConnectionOptions, name: RuleName) -> None:
     [bold]memql retention remove unused[/bold]
     """
 
-    async def run(client: "Client") -> "dict[str, Any] | Refusal":
+    async def run(client: Client) -> dict[str, Any] | Refusal:
         from memql.errors import Refusal, not_found
 
         response = await client.execute(RULES_QUERY)

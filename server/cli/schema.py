@@ -40,7 +40,7 @@ def print_schema(
     saved_schema = read_text_or_exit(str(against))
     try:
         breaking_changes = find_breaks(saved_schema, schema_text(), instant(SystemClock().now()).date())
-    except (GraphQLError, TypeError):  # The library raises `TypeError` for a schema whose types don't fit together.
+    except GraphQLError, TypeError:  # The library raises `TypeError` for a schema whose types don't fit together.
         exit_with_problems([f"NO_SCHEMA: {against} is not a GraphQL schema (save one with `memql schema > FILE`)"])
     for change in breaking_changes:
         typer.echo(change)

@@ -168,8 +168,8 @@ def _parse_weight(text: str) -> tuple[str, float]:
 
 
 async def search_memory(
-    client: "Client", document: str, search_input: Mapping[str, Any], variables: Mapping[str, Any], wait: bool
-) -> "dict[str, Any] | Refusal":
+    client: Client, document: str, search_input: Mapping[str, Any], variables: Mapping[str, Any], wait: bool
+) -> dict[str, Any] | Refusal:
     """Search the memories that exist, by the only field of this document. With `wait`, search those of all events
     recorded so far; if they are not ready in time, add a notice."""
     from memql.errors import Refusal

@@ -157,7 +157,7 @@ def serve(
                 from engine.tenant.registry import finish_maintenance
                 from server.processes.supervisor import Supervisor
 
-                def serve_in_process(process: "ServerProcess") -> None:
+                def serve_in_process(process: ServerProcess) -> None:
                     is_first = process.number == 0 and not process.is_restarted
                     report_start = on_start if is_first else lambda is_running: None
                     serving.serve(options.loaded_settings, schema, listener, report_start, process)
@@ -190,7 +190,7 @@ def _describe_access(key_requirement: str | None, key_file: str) -> str:
     return "requests from this machine need no key and may do everything; behind a proxy, set auth.local=false\n"
 
 
-def _describe_missing_embedder(settings: "Settings") -> str:
+def _describe_missing_embedder(settings: Settings) -> str:
     """Return a line that says how to install the embedding model, or nothing if it is installed or not used."""
     from server.config.embedder_choice import LOCAL_EMBEDDERS, create_local_embedder
     from server.installation import program_name
@@ -204,7 +204,7 @@ def _describe_missing_embedder(settings: "Settings") -> str:
     return f"the embedding model is not installed, so {consequence}: {remedy}\n"
 
 
-def _describe_missing_parser(settings: "Settings") -> str:
+def _describe_missing_parser(settings: Settings) -> str:
     """Return a line that says how to install the parser's tested model, or nothing if it is installed or not used."""
     from engine.text.parsing.model_install import find_model
     from engine.text.parsing.parser import Parser

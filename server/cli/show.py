@@ -127,7 +127,7 @@ def show(
             typer.echo(line)
 
 
-async def _load_node(client: "Client", variables: Mapping[str, Any]) -> "Mapping[str, Any] | Refusal":
+async def _load_node(client: Client, variables: Mapping[str, Any]) -> Mapping[str, Any] | Refusal:
     """Return the item or relation with this ID, or the item with this key."""
     from memql.errors import Refusal, invalid
 
@@ -319,7 +319,7 @@ def _format_origins(node: Mapping[str, Any]) -> Iterator[str]:
     yield "\n".join(line.rstrip() for line in capture.get().splitlines())
 
 
-def _add_origins(tree: "Tree", node: Mapping[str, Any]) -> set[str]:
+def _add_origins(tree: Tree, node: Mapping[str, Any]) -> set[str]:
     from rich.text import Text
 
     shown_ids: set[str] = set()

@@ -87,8 +87,8 @@ def _read_lines(file: Path | None) -> list[str]:
 
 
 def _create_map(
-    id_: str, count: int, separator: str | None, groups: list[tuple[str, list[str]]], split: "TenantSplit"
-) -> "PartitionMap":
+    id_: str, count: int, separator: str | None, groups: list[tuple[str, list[str]]], split: TenantSplit
+) -> PartitionMap:
     """Return the new map. What the options don't change stays as in the old one."""
     from engine.runtime.refusals import unwrap
     from memql.catalog.partitions import create_partition_map
@@ -100,7 +100,7 @@ def _create_map(
     return unwrap(create_partition_map(id_, count, separator or "", groups))
 
 
-def _describe_keys(settings: "Settings", tenant: str, partitions: "PartitionMap") -> list[str]:
+def _describe_keys(settings: Settings, tenant: str, partitions: PartitionMap) -> list[str]:
     from contextlib import closing
 
     from engine.runtime.clock import SystemClock
@@ -119,7 +119,7 @@ def _describe_keys(settings: "Settings", tenant: str, partitions: "PartitionMap"
     ]
 
 
-def _report(plan: "SplitPlan", *, drop_links: bool, notes: Iterable[str]) -> None:
+def _report(plan: SplitPlan, *, drop_links: bool, notes: Iterable[str]) -> None:
     """Print the plan. Exit if something crosses that may not be left out, or if a mutation would break."""
     from server.typedefs.reviews import review_split
 
@@ -148,7 +148,7 @@ def _report(plan: "SplitPlan", *, drop_links: bool, notes: Iterable[str]) -> Non
         exit_with_problems(["nothing was changed: put these users into groups, or accept the loss with --drop-links"])
 
 
-def _carry_out(split: "TenantSplit", plan: "SplitPlan", name: str) -> None:
+def _carry_out(split: TenantSplit, plan: SplitPlan, name: str) -> None:
     from server.webhooks.split import divide_webhooks
 
     with show_progress(f"splitting {name}") as on_progress:

@@ -47,14 +47,14 @@ _TRANSACTIONS = re.compile(r"`memql undo (\d+) --through (\d+)` takes them back\
 
 
 async def run_statement(
-    client: "Client",
+    client: Client,
     statement: str,
     params: Mapping[str, Any],
     *,
     wait_for_memories: bool = True,
     key: str | None = None,
     is_write: bool = False,
-) -> "dict[str, Any] | Refusal":
+) -> dict[str, Any] | Refusal:
     """Run a MemQL statement and return a `MemqlResult`, or a `MemqlError` if the statement has errors.
 
     With `wait_for_memories`, it covers the memories of all events recorded so far; if they are not ready, the result

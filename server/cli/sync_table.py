@@ -80,7 +80,7 @@ def sync_table(
 
     columns = dict(map(_parse_column, column or ()))
 
-    async def send(client: "Client") -> "TableChange | ClientError":
+    async def send(client: Client) -> TableChange | ClientError:
         database = AsyncDatabase.connect(client.url, tenant=client.tenant, http=client.http)
         try:
             change = await database.sync_table(
@@ -132,7 +132,7 @@ def _format_key(key: object) -> str:
     return f"({', '.join(map(str, key))})" if isinstance(key, tuple) else str(key)
 
 
-def _print_preview(change: "TableChange") -> None:
+def _print_preview(change: TableChange) -> None:
     typer.echo(f"would be {change}")
     for name in ("created", "updated", "restored", "deleted", "missing"):
         if keys := getattr(change, name):

@@ -45,7 +45,7 @@ def list_tenants(connection: ConnectionOptions, output_format: FormatOption = "t
     [bold]memql tenants list --format csv[/bold]
     """
 
-    async def request(client: "Client") -> "list[dict[str, Any]] | Refusal":
+    async def request(client: Client) -> list[dict[str, Any]] | Refusal:
         response = await client.execute("{ tenants { tenant: name position bytes partitions } }")
         if not (isinstance(response, dict) and any(each["partitions"] for each in response["tenants"])):
             response = await client.execute("{ tenants { tenant: name position bytes } }")  # as in earlier releases

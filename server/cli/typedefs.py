@@ -132,7 +132,7 @@ def _apply(
     if accept_exposure:  # Older servers don't know it.
         input_["acceptExposure"] = True
 
-    async def request(client: "Client") -> Any:
+    async def request(client: Client) -> Any:
         client.wait_without_limit()  # All typed data is checked.
         data = await client.execute(APPLY_MUTATION, input=input_)
         return (data["answer"], client.last_partition) if isinstance(data, dict) else data
@@ -179,7 +179,7 @@ def _print_access(types: Sequence[Mapping[str, Any]]) -> None:
                 typer.echo(f"    {' '.join(filter(None, (right['operation'], right['fieldName'])))}: {right['who']}")
 
 
-def _to_problem(details: Mapping[str, Any]) -> "Problem":
+def _to_problem(details: Mapping[str, Any]) -> Problem:
     from memql.errors import Problem, Span
 
     span = Span(details["line"], details["column"], details["length"], 0) if details["line"] else None
@@ -187,7 +187,7 @@ def _to_problem(details: Mapping[str, Any]) -> "Problem":
     return Problem(details["code"], details["message"], "", hint, span)
 
 
-def exit_with_places(problems: "Sequence[Problem]", text: str, file: str) -> NoReturn:
+def exit_with_places(problems: Sequence[Problem], text: str, file: str) -> NoReturn:
     from dataclasses import replace
 
     from memql.errors import render_problem

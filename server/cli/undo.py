@@ -55,7 +55,7 @@ def undo(
     """
     selection = {"position": position, "through": through, "run": run}
 
-    async def send(client: "Client") -> "dict[str, Any] | Refusal":
+    async def send(client: Client) -> dict[str, Any] | Refusal:
         from memql.errors import Refusal
         from server.graphql_calls import parse_refusal
 

@@ -52,7 +52,7 @@ def verify(options: DataOptions, tenant: TenantFilter = None, output_format: For
     raise typer.Exit(exit_code)
 
 
-def format_verdict(verification: "Verification") -> str:
+def format_verdict(verification: Verification) -> str:
     if verification.record_damage:
         return f"damaged at position {verification.record_damage.position:,}: {verification.record_damage.problem}"
     if damage := verification.journal_damage:

@@ -6,7 +6,7 @@ Requests and responses are named tuples, because these are created much faster t
 """
 
 from dataclasses import dataclass
-from typing import Literal, NamedTuple, Protocol, TypeAlias
+from typing import Literal, NamedTuple, Protocol
 
 from memql.errors import unavailable
 
@@ -72,7 +72,7 @@ class Delete(NamedTuple):
     end: bytes = b""
 
 
-Operation: TypeAlias = Get | Put | Delete
+Operation = Get | Put | Delete
 
 
 class Transaction(NamedTuple):

@@ -22,7 +22,7 @@ class Handover:
     """The lease of the present owner, to which the key belongs."""
 
     @classmethod
-    def decode(cls, pair: KeyValue) -> "Handover":
+    def decode(cls, pair: KeyValue) -> Handover:
         successor, tenants, is_ready = orjson.loads(pair.value)
         return cls(successor, tuple(tenants), is_ready, pair.changed, pair.lease)
 

@@ -42,7 +42,7 @@ def find_member(data: Path) -> Member | Problem | None:
         return Member(content["cluster"], content["node"], content.get("id", content["node"]))
     except FileNotFoundError:
         return None
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         hint = "start the node with a new directory that has only keys.secret: it gets its data from the cluster"
         return Problem("CLUSTER_FILE_DAMAGED", f"{data / _FILE} is damaged", "", hint)
 

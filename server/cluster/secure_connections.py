@@ -35,13 +35,13 @@ def find_certificate_problem(options: ClusterSettings) -> Problem | None:
         return None  # Loading the authorities of the system would only delay the start.
     try:
         context = ssl.create_default_context(cafile=options.certificate_authority)
-    except (OSError, ValueError):
+    except OSError, ValueError:
         message = f"{options.certificate_authority} has no readable certificates"
         return Problem("TLS_UNUSABLE", message, "cluster.certificate_authority", "PEM, as the authority published them")
     if options.certificate and options.key:
         try:
             context.load_cert_chain(options.certificate, options.key, password="")
-        except (OSError, ValueError):
+        except OSError, ValueError:
             message = f"{options.certificate} and {options.key} are not a readable certificate with its key"
             return Problem("TLS_UNUSABLE", message, "cluster.certificate", "PEM, the key without a password")
     return None

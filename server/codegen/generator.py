@@ -9,7 +9,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from importlib.resources import files
 from pathlib import PurePath
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from graphql import DocumentNode, GraphQLSchema, validate
 
@@ -27,7 +27,7 @@ from server.codegen.memql_functions import typescript as functions_typescript
 from server.codegen.memql_functions.model import build_model, find_name_conflicts
 from server.codegen.python_source import remove_markers, to_sync_module
 
-Language: TypeAlias = Literal["python", "ts"]
+type Language = Literal["python", "ts"]
 MAX_NAMED_SOURCES = 3
 """Sources that a header names; of more, it has only the number."""
 

@@ -39,7 +39,7 @@ class EmbedderStatus:
     problem: str = ""
 
 
-def create_embedder(settings: "Settings", clock: "Clock", environ: Mapping[str, str] = os.environ) -> "Embedder | None":
+def create_embedder(settings: Settings, clock: Clock, environ: Mapping[str, str] = os.environ) -> Embedder | None:
     """Create the embedder of the settings.
 
     Only `auto` does without a missing embedder. If one is named explicitly, texts are refused rather than stored
@@ -59,7 +59,7 @@ def create_embedder(settings: "Settings", clock: "Clock", environ: Mapping[str, 
     return None if settings.embedder == "auto" and not embedder.has_weights else embedder
 
 
-def start_embedder(settings: "Settings", clock: "Clock") -> "Embedder | None":
+def start_embedder(settings: Settings, clock: Clock) -> Embedder | None:
     """Create the embedder of the settings, and begin to load a local model on another thread."""
     embedder = create_embedder(settings, clock)
     if settings.embedder in LOCAL_EMBEDDERS:
@@ -67,7 +67,7 @@ def start_embedder(settings: "Settings", clock: "Clock") -> "Embedder | None":
     return embedder
 
 
-def create_local_embedder(settings: "Settings") -> "MiniLM":
+def create_local_embedder(settings: Settings) -> MiniLM:
     """Create the local model that the settings select, installed or not; the English one if they select none."""
     from engine.embedding.minilm import MiniLM
     from engine.embedding.minilm_models import MULTILINGUAL
@@ -78,7 +78,7 @@ def create_local_embedder(settings: "Settings") -> "MiniLM":
     return MiniLM(config.minilm_directory, config.threads, precision=config.precision)
 
 
-def create_reader(settings: "Settings", embedder: "Embedder | None") -> "Reader | None":
+def create_reader(settings: Settings, embedder: Embedder | None) -> Reader | None:
     """Create the reader of messages, beside whichever embedder. It needs the files of the English MiniLM."""
     from engine.embedding.adapted_minilm import open_reader
     from engine.embedding.minilm import MiniLM, check_files
@@ -97,7 +97,7 @@ def find_key(variable: str, base_url: str, environ: Mapping[str, str]) -> str:
     return environ.get(variable) or environ.get(find_key_variable(base_url), "")
 
 
-def embedder_status(settings: "Settings", embedder: "Embedder | None") -> EmbedderStatus:
+def embedder_status(settings: Settings, embedder: Embedder | None) -> EmbedderStatus:
     """Return the current status of the embedder."""
     if embedder is None:
         is_missing = settings.embedder == "auto"
@@ -123,7 +123,7 @@ def end_requests(*models: object) -> None:
             close()
 
 
-def warm_up(embedder: "Embedder | None") -> Refusal | None:
+def warm_up(embedder: Embedder | None) -> Refusal | None:
     """Load the model that the first text would have to wait for. Remote APIs are not called.
 
     Run it in a separate thread: it takes up to a few seconds.
@@ -133,7 +133,7 @@ def warm_up(embedder: "Embedder | None") -> Refusal | None:
     return refusal
 
 
-def install_missing_model(settings: "Settings") -> Refusal | None:
+def install_missing_model(settings: Settings) -> Refusal | None:
     """Download the multilingual model if the settings name it and it is missing, which may take minutes.
 
     Other settings download nothing: for the English model, there is `memql embedder install`.

@@ -36,7 +36,7 @@ _LOCAL_TIMEOUT_SECONDS = 300
 """A model of 1.7 billion parameters took 262 seconds for its first call on one thread."""
 
 
-def create_parser(settings: "Settings") -> "Parser | None":
+def create_parser(settings: Settings) -> Parser | None:
     """Create the parser, unless rules are chosen or its model is missing. If the parser is chosen by name, events wait
     for its model instead."""
     from engine.text.parsing.model_install import find_model
@@ -50,7 +50,7 @@ def create_parser(settings: "Settings") -> "Parser | None":
     return Parser(directory or settings.parser_directory)
 
 
-def describe_untested_parser(parser: "Parser") -> str | None:
+def describe_untested_parser(parser: Parser) -> str | None:
     """Return a warning if the parser's model is not the tested one."""
     from engine.text.parsing.model_files import TESTED_VERSION
 
@@ -64,7 +64,7 @@ def describe_parser_remedy() -> str:
     return f"run `{program} setup`, start the server again, and read earlier messages with `{program} consolidate`"
 
 
-def choose_fact_extractor(settings: "Settings", clock: "Clock", parser: "Parser | None") -> "FactExtractor":
+def choose_fact_extractor(settings: Settings, clock: Clock, parser: Parser | None) -> FactExtractor:
     """Return what finds facts: the language model of the settings, or else the parser, or else rules."""
     from engine.text.parsing.extractor import ParserFactExtractor
     from engine.text.rule_extractor import RuleFactExtractor
@@ -74,11 +74,11 @@ def choose_fact_extractor(settings: "Settings", clock: "Clock", parser: "Parser 
 
 
 def create_fact_extractor(
-    settings: "Settings",
-    clock: "Clock",
+    settings: Settings,
+    clock: Clock,
     environ: Mapping[str, str] = os.environ,
-    fallback: "FactExtractor | None" = None,
-) -> "ModelFactExtractor | None":
+    fallback: FactExtractor | None = None,
+) -> ModelFactExtractor | None:
     """Create the extractor with the language model of the settings, or return None if they choose none."""
     if settings.fact_extractor != "openai":
         return None
@@ -89,15 +89,13 @@ def create_fact_extractor(
     )
 
 
-def find_model_problems(settings: "Settings", environ: Mapping[str, str] = os.environ) -> list[Problem]:
+def find_model_problems(settings: Settings, environ: Mapping[str, str] = os.environ) -> list[Problem]:
     """Return what is wrong with the setting `language_model`, or with its key."""
     key = find_key("MEMQL_LLM_KEY", settings.llm.base_url, environ)
     return find_provider_problems(settings.language_model, settings.llm.base_url, has_key=bool(key))
 
 
-def create_language_model(
-    settings: "Settings", clock: "Clock", environ: Mapping[str, str] = os.environ
-) -> "LanguageModel":
+def create_language_model(settings: Settings, clock: Clock, environ: Mapping[str, str] = os.environ) -> LanguageModel:
     """Create the model of the table `[llm]`, whether or not it finds the facts."""
     from engine.memory.llm.language_model import LanguageModel, LanguageModelOptions
 

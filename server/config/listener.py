@@ -107,7 +107,7 @@ def exposure_problems(settings: Settings) -> list[Problem]:
     elif tls.certificate and tls.key:
         try:
             ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER).load_cert_chain(tls.certificate, tls.key, password="")
-        except (OSError, ValueError):
+        except OSError, ValueError:
             message = f"{tls.certificate} and {tls.key} are not a readable certificate with its key"
             problems.append(Problem("TLS_UNUSABLE", message, "tls", "PEM, the key without a password"))
     if is_local(settings.host):

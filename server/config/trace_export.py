@@ -67,7 +67,7 @@ def _split_propagators(environ: Mapping[str, str]) -> tuple[list[str], list[str]
     return [installed[name] for name in names if name in installed], [name for name in names if name not in installed]
 
 
-def create_tracer_provider() -> "TracerProvider":
+def create_tracer_provider() -> TracerProvider:
     """Create the provider for variables without a `find_tracing_problem`. Its thread doesn't survive a fork.
 
     It doesn't become the global one: libraries would add spans of their own, which may have texts of users.

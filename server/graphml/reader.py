@@ -157,7 +157,7 @@ class _Reader:
         except expat.ExpatError as error:
             hint = "check that the file is complete, is in UTF-8, and has &amp; and &lt; for & and <"
             raise self._error(error.lineno, f"this is not XML: {expat.ErrorString(error.code)}", hint) from None
-        except (LookupError, ValueError):
+        except LookupError, ValueError:
             raise self._error(1, "the encoding of the file is not supported", "save it as UTF-8") from None
         return stream
 
@@ -263,7 +263,7 @@ class _Reader:
             text = data.text or ""
             try:
                 value = _parse_list(text, member_type) if member_type else _parse_value(text, type_name)
-            except (ValueError, KeyError, RecursionError):
+            except ValueError, KeyError, RecursionError:
                 expected = f"list of {member_type}" if member_type else type_name
                 message = f"`{name[:80]}` has the type {expected[:80]}, but is {describe_value(text)}"
                 raise self._error(data, message, "correct the value, or give its key the type string") from None

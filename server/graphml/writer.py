@@ -8,7 +8,7 @@ import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass, field
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 from xml.sax.saxutils import escape, quoteattr
 
 import orjson
@@ -18,7 +18,7 @@ from memql.types.plain_nodes import PLAIN_KIND, list_labels
 from memql.types.temporal.python_conversion import TemporalValue, type_name
 from memql.types.values import FOREVER, Value, from_json, to_microseconds, to_plain_json
 
-Change: TypeAlias = Mapping[str, Any]
+Change = Mapping[str, Any]
 """The `item` or `relation` of a line of an export."""
 
 _KINDS = {kind.name for kind in KINDS} - {PLAIN_KIND}

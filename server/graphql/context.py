@@ -10,7 +10,7 @@ from collections.abc import AsyncGenerator, Callable, Coroutine, Iterable, Seque
 from contextlib import nullcontext
 from dataclasses import replace
 from functools import partial
-from typing import Any, TypeAlias, TypeVar
+from typing import Any, TypeVar
 
 from strawberry import Info
 
@@ -110,7 +110,7 @@ class Context:
         """Where it is repeated: in another journal of a partitioned tenant if its write belongs there."""
         self.execute_root: Callable[..., Any] | None = None
         """Executes the root fields instead of the executor, if they may concern other journals."""
-        self.stream_rule: Callable[..., AsyncGenerator[Any, None]] | None = None
+        self.stream_rule: Callable[..., AsyncGenerator[Any]] | None = None
         """Starts a subscription instead of its source, if it concerns other journals."""
         self.used_journals: set[Partition] = set()
         """Where the operation has run."""
@@ -487,12 +487,12 @@ class Context:
             self.is_misplaced = not self._has_effects
         return tenant
 
-    async def _run_to_end(self, work: "Coroutine[Any, Any, T] | asyncio.Future[T]") -> T:
+    async def _run_to_end(self, work: Coroutine[Any, Any, T] | asyncio.Future[T]) -> T:
         """Run `work` to its end, even if the request is cancelled."""
         task = asyncio.ensure_future(work)
         self._tasks.append(task)
         return await asyncio.shield(task)
 
 
-ResolverInfo: TypeAlias = Info[Context, Any]
+ResolverInfo = Info[Context, Any]
 """What a resolver receives of its operation, with the context of the request."""

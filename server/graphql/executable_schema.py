@@ -43,7 +43,7 @@ class Schema(strawberry.Schema):
     document_problems: Sequence[Problem]
     """The problems of the trusted documents that the settings name."""
 
-    def configure(self, limits: RequestLimits, rates: CostRates) -> "Schema":
+    def configure(self, limits: RequestLimits, rates: CostRates) -> Schema:
         """Return a schema with the same types, and its own caches of documents."""
         schema = copy(self)
         # Strawberry creates the extension anew for each operation; the registry is shared by all of them.

@@ -4,7 +4,7 @@ import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable, Hashable
 from functools import partial
-from typing import Any, TypeAlias, TypeVar
+from typing import Any, TypeVar
 
 from graphql import DocumentNode, GraphQLError
 
@@ -155,7 +155,7 @@ class TenantAccess:
                 return refusal
         return self.registry.delete(name)
 
-    def maintain(self, name: str, work: "MaintenanceWork[T]") -> T | Refusal:
+    def maintain(self, name: str, work: MaintenanceWork[T]) -> T | Refusal:
         """Run `work`, which may close the tenant `name`, in the process of this server that has the tenant."""
         if self.process and not check_journal_name(name) and (owner := self.process.tenants.assign_owner(name)):
             try:
@@ -187,11 +187,11 @@ async def _list_no_documents(tenant: Tenant) -> list[DocumentNode]:
     return []
 
 
-MaintenanceWork: TypeAlias = Callable[[TenantAccess], T | Refusal]
+MaintenanceWork = Callable[[TenantAccess], T | Refusal]
 """Maintains a tenant. It can be pickled, because another process may have the tenant."""
 
 
-def _maintain(name: str, work: MaintenanceWork[T], state: Any) -> T | Refusal:
+def _maintain[T](name: str, work: MaintenanceWork[T], state: Any) -> T | Refusal:
     """Run `work` in this process, for another one. `state` is that of the application."""
     tenants: TenantAccess = state.tenants
     return tenants.maintain(name, work)

@@ -13,7 +13,6 @@ The tokens are {"accessToken", "tokenType": "Bearer", "expiresIn": seconds, "ref
 
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import partial
-from typing import TypeAlias
 
 import orjson
 from starlette.requests import ClientDisconnect, Request
@@ -34,8 +33,8 @@ from server.http.session import SessionEndpoint
 MAX_BODY_BYTES = 16_384
 """Longest body of these requests, which anybody may send."""
 
-_Fields: TypeAlias = Mapping[str, str]
-_Handler: TypeAlias = Callable[[Request, _Fields], Awaitable[Response | Refusal]]
+type _Fields = Mapping[str, str]
+type _Handler = Callable[[Request, _Fields], Awaitable[Response | Refusal]]
 
 
 class AccountEndpoint:
@@ -134,7 +133,7 @@ async def _read_fields(request: Request, required: Sequence[str], optional: Sequ
             if len(content) > MAX_BODY_BYTES:
                 return invalid("BAD_REQUEST", f"the body is longer than {MAX_BODY_BYTES:,} bytes", "", hint)
         body = orjson.loads(content)
-    except (orjson.JSONDecodeError, ClientDisconnect):
+    except orjson.JSONDecodeError, ClientDisconnect:
         body = None
     if not isinstance(body, dict):
         return invalid("BAD_REQUEST", "the body is not a JSON object", "", hint)

@@ -102,7 +102,7 @@ class RequestForwarder:
         # The first forwarded request should not have to wait for the imports.
         self._client = self._create_client() if tenants.cluster else None
 
-    def _create_client(self) -> "NodeClient":
+    def _create_client(self) -> NodeClient:
         from server.http.node_client import NodeClient  # A server that is alone needs no aiohttp.
 
         return NodeClient(self._tenants.settings.settings.cluster.certificate_authority)
@@ -158,7 +158,7 @@ class RequestForwarder:
             return error_response(503, "OUTCOME_UNKNOWN", message, request_id)
         return None if response is None else _create_response(response)
 
-    async def open_stream(self, operation: Operation, caller: Caller, after: str | None) -> "NodeResponse | None":
+    async def open_stream(self, operation: Operation, caller: Caller, after: str | None) -> NodeResponse | None:
         """Run an operation with many messages on the node that has its tenant; None if it is this one. With `after`, it
         resumes there. Raises `OwnerLostError`."""
         if (owner := await self._tenants.find_owner(caller.route.journal)) is None:
@@ -183,7 +183,7 @@ class RequestForwarder:
     async def call_owner(
         self, journal: str, path: str, create_headers: Callable[[], Awaitable[Mapping[str, str]]], content: bytes,
         is_repeatable: bool,
-    ) -> "NodeResponse | None":  # fmt: skip
+    ) -> NodeResponse | None:  # fmt: skip
         """Send a request to the node that has a journal; None if it is this one. Raises `TimeoutError` if there is no
         owner, and `OwnerLostError` if a request that isn't repeatable may have been executed."""
         if (owner := await self._tenants.find_owner(journal)) is None:
@@ -192,7 +192,7 @@ class RequestForwarder:
         with Cancellation().activate():  # What a write has begun is completed after its client has gone.
             return await self._request_owner(journal, owner, request)
 
-    async def _request_owner(self, tenant: str, owner: str | None, request: _ForwardedRequest) -> "NodeResponse | None":
+    async def _request_owner(self, tenant: str, owner: str | None, request: _ForwardedRequest) -> NodeResponse | None:
         """Send a request to the node that has the tenant, and repeat it if another one has it meanwhile. Return the
         response, completely unless it is an event stream; None if this node has the tenant. Raises `TimeoutError` if
         there is no owner, and `OwnerLostError` if a request that may write could have been executed."""
@@ -219,7 +219,7 @@ class RequestForwarder:
             delay, owner = min(1.1 * delay, _MAX_RETRY_SECONDS), await self._tenants.find_owner(tenant)
         return None
 
-    async def _send(self, request: _ForwardedRequest, tenant: str, owner: str) -> "NodeResponse":
+    async def _send(self, request: _ForwardedRequest, tenant: str, owner: str) -> NodeResponse:
         """Return the response of the owner. Raises what `NodeClient.send` does, also if the tenant gets another owner
         before that."""
         self._client = self._client or self._create_client()
@@ -248,7 +248,7 @@ def reads_only(content: bytes, documents: DocumentRegistry) -> bool:
         if trusted_document := documents.find_trusted(document):
             return OperationType.MUTATION not in {it.operation for it in trusted_document.operations.values()}
         return "{" in document and "mutation" not in document
-    except (ValueError, AttributeError, TypeError):
+    except ValueError, AttributeError, TypeError:
         return False  # It is invalid.
 
 
@@ -264,13 +264,13 @@ def create_caller_headers(identity: Identity, authorization: str | None, princip
     return {name: value for name, value in headers.items() if value is not None}
 
 
-def _create_response(response: "NodeResponse") -> Response:
+def _create_response(response: NodeResponse) -> Response:
     """Return the response for the client."""
     headers = {name: response.headers[name] for name in _RESPONSE_HEADERS if name in response.headers}
     return Response(response.content, response.status, headers)
 
 
-async def read_messages(response: "NodeResponse", closing: asyncio.Event) -> AsyncGenerator[StreamMessage, None]:
+async def read_messages(response: NodeResponse, closing: asyncio.Event) -> AsyncGenerator[StreamMessage]:
     """Yield the messages of an operation that runs on another node, until this one is `closing`. Raises
     `OwnerLostError` if the connection is lost."""
     async with aclosing(_parse_messages(response)) as messages:
@@ -278,7 +278,7 @@ async def read_messages(response: "NodeResponse", closing: asyncio.Event) -> Asy
             yield message
 
 
-async def wait_unless_closing(work: Awaitable[T], closing: asyncio.Event) -> T | None:
+async def wait_unless_closing[T](work: Awaitable[T], closing: asyncio.Event) -> T | None:
     """Return the result of `work`; None as soon as this node is `closing`."""
     task, closing_task = asyncio.ensure_future(work), asyncio.create_task(closing.wait())
     try:
@@ -291,7 +291,7 @@ async def wait_unless_closing(work: Awaitable[T], closing: asyncio.Event) -> T |
         await asyncio.gather(task, closing_task, return_exceptions=True)
 
 
-async def _parse_messages(response: "NodeResponse") -> AsyncGenerator[StreamMessage, None]:
+async def _parse_messages(response: NodeResponse) -> AsyncGenerator[StreamMessage]:
     if response.chunks is None:
         yield _create_message(response.content)
         return

@@ -351,7 +351,7 @@ class Endpoint(GraphQL[Context, None]):
 
     async def run_operation(
         self, operation: Operation, caller: Caller, after: str | None = None
-    ) -> AsyncGenerator[StreamMessage, None]:
+    ) -> AsyncGenerator[StreamMessage]:
         """Yield the messages of an operation, for which a subscription may resume at `after`. Raises `OwnerLostError`
         if the node with its tenant is lost, and no other can go on."""
         route = await self._find_route(caller.identity, caller.tenant, caller.partition)
@@ -368,7 +368,7 @@ class Endpoint(GraphQL[Context, None]):
 
     async def run_in_journal(
         self, operation: Operation, caller: Caller, after: str | None = None
-    ) -> AsyncGenerator[StreamMessage, None]:
+    ) -> AsyncGenerator[StreamMessage]:
         """Yield the messages of an operation from the node that has the journal of the caller's route. If another node
         takes over, a subscription goes on there behind the last message. For a caller that is a node, the operation
         runs here, and that node sees to it."""

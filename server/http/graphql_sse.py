@@ -7,7 +7,7 @@ connections; HTTP/2 and WebSockets have no such limit.
 import asyncio
 from collections.abc import AsyncGenerator, Callable
 from contextlib import AbstractContextManager, aclosing, suppress
-from typing import Any, TypeAlias
+from typing import Any
 
 from starlette.requests import Request
 from starlette.responses import Response
@@ -19,7 +19,7 @@ from server.graphql.subscriptions.operation_stream import OwnerLostError, Stream
 EVENT_STREAM = "text/event-stream"
 POSITION, MOVING = "position", "moving"
 """Events for other nodes only: the cursor from which to resume, and that another node must continue."""
-CredentialWatcher: TypeAlias = Callable[[Callable[[EndReason], None]], AbstractContextManager[None]]
+type CredentialWatcher = Callable[[Callable[[EndReason], None]], AbstractContextManager[None]]
 """Watches the credentials of a request while its context is open. The callback receives the reason when they end."""
 FIRST_PING_SECONDS = 0.5
 """Seconds after which a new stream without a message says that it waits."""
@@ -43,7 +43,7 @@ class EventStream(Response):
 
     def __init__(
         self,
-        messages: AsyncGenerator[StreamMessage, None],
+        messages: AsyncGenerator[StreamMessage],
         seconds: float,
         watch: CredentialWatcher,
         end_message: Callable[[EndReason], str],
@@ -85,7 +85,7 @@ class EventStream(Response):
                 raise error
             await writer.close()  # Without the event `complete`, clients resume the operation.
 
-    async def _stream_messages(self, writer: "_EventWriter") -> None:
+    async def _stream_messages(self, writer: _EventWriter) -> None:
         async with aclosing(self._messages) as messages:
             async for message in messages:
                 if self._for_node:

@@ -9,7 +9,7 @@ import asyncio
 from collections.abc import AsyncGenerator, Mapping
 from contextlib import ExitStack, aclosing, suppress
 from datetime import timedelta
-from typing import Any, Protocol, TypeAlias, cast
+from typing import Any, Protocol, cast
 
 import orjson
 import structlog
@@ -27,7 +27,7 @@ from server.graphql.execution.documents import resolve_document_id
 from server.graphql.subscriptions.operation_stream import Caller, OperationStreams, OwnerLostError, StreamMessage
 from server.graphql.subscriptions.operation_stream import Operation as OperationRequest
 
-AnyView: TypeAlias = AsyncBaseHTTPView[Any, Any, Any, Any, Any, None, None]
+AnyView = AsyncBaseHTTPView[Any, Any, Any, Any, Any, None, None]
 """The type that Strawberry's handler expects of an endpoint. Contexts are created per operation instead."""
 
 log = structlog.get_logger(__name__)
@@ -51,7 +51,7 @@ class SocketEndpoint(Protocol):
         self, socket: WebSocket, payload: Mapping[str, Any], header_tenant: str | None
     ) -> Caller | Refusal: ...
 
-    def run_operation(self, operation: OperationRequest, caller: Caller) -> AsyncGenerator[StreamMessage, None]: ...
+    def run_operation(self, operation: OperationRequest, caller: Caller) -> AsyncGenerator[StreamMessage]: ...
 
 
 class Connection(BaseGraphQLTransportWSHandler[None, None]):
@@ -208,7 +208,7 @@ class Connection(BaseGraphQLTransportWSHandler[None, None]):
 
 
 class _Adapter(ASGIWebSocketAdapter):
-    async def iter_json(self, *, ignore_parsing_errors: bool = False) -> AsyncGenerator[object, None]:
+    async def iter_json(self, *, ignore_parsing_errors: bool = False) -> AsyncGenerator[object]:
         """Yield the messages as they arrive, until either side closes the connection."""
         try:
             while self.ws.application_state is WebSocketState.CONNECTED:

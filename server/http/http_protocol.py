@@ -30,7 +30,7 @@ class ConnectionLimiter:
         self.request_seconds = limits.request_seconds
         self.waiting: dict[HttpProtocol, None] = {}
 
-    def create_protocol(self, **options: Any) -> "HttpProtocol":
+    def create_protocol(self, **options: Any) -> HttpProtocol:
         """Create the protocol of a new connection. uvicorn calls this in place of its own class."""
         return HttpProtocol(self, **options)
 

@@ -92,7 +92,7 @@ class McpEndpoint:
 
 
 @cache
-def _create_server() -> "MCPServer[Any]":
+def _create_server() -> MCPServer[Any]:
     from server.mcp.tools import create_mcp_server
 
     # Below this level the SDK logs the arguments of tools, which are the content of users.

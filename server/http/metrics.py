@@ -72,14 +72,14 @@ class MetricsEndpoint:
 
         return Response(await asyncio.to_thread(generate_latest, self), media_type=CONTENT_TYPE_LATEST)
 
-    def collect(self) -> "Iterable[Metric]":
+    def collect(self) -> Iterable[Metric]:
         """Return all metrics. The library calls this."""
         process = self._tenants.process
         if process is None:
             return self.collect_process()
         return _merge_metrics({process.number: list(self.collect_process())} | process.call_others(_collect_process))
 
-    def collect_process(self) -> "Iterator[Metric]":
+    def collect_process(self) -> Iterator[Metric]:
         """Yield all metrics of this process."""
         from prometheus_client import CollectorRegistry, ProcessCollector
 
@@ -92,7 +92,7 @@ class MetricsEndpoint:
         yield from self._collect_webhooks()
         yield from self._collect_cluster()
 
-    def _collect_requests(self) -> "Iterator[Metric]":
+    def _collect_requests(self) -> Iterator[Metric]:
         from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, HistogramMetricFamily
 
         requests = CounterMetricFamily("memql_requests", "Requests that have ended.", labels=["endpoint", "status"])
@@ -108,7 +108,7 @@ class MetricsEndpoint:
         yield GaugeMetricFamily("memql_subscriptions", "Running subscriptions.", self._streams.count)
         yield GaugeMetricFamily("memql_websockets", "Open WebSockets.", len(self._streams.connections))
 
-    def _collect_load(self) -> "Iterator[Metric]":
+    def _collect_load(self) -> Iterator[Metric]:
         from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily
 
         queue, chats = self._tenants.contexts, self._tenants.registry.priorities.count(Priority.CHAT)
@@ -118,7 +118,7 @@ class MetricsEndpoint:
         yield CounterMetricFamily("memql_refused_contexts", "Contexts refused for overload.", queue.refused_count)
         yield CounterMetricFamily("memql_abandoned_contexts", "Contexts cancelled in the queue.", queue.abandoned_count)
 
-    def _collect_tenants(self) -> "Iterator[Metric]":
+    def _collect_tenants(self) -> Iterator[Metric]:
         from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily
 
         registry, labels = self._tenants.registry, _JOURNAL_LABELS
@@ -155,7 +155,7 @@ class MetricsEndpoint:
         )
         yield from (records, waiting, failures, copies, lag, failed)
 
-    def _collect_model(self) -> "Iterator[Metric]":
+    def _collect_model(self) -> Iterator[Metric]:
         from prometheus_client.core import GaugeMetricFamily
 
         registry, labels = self._tenants.registry, _JOURNAL_LABELS
@@ -175,7 +175,7 @@ class MetricsEndpoint:
                 registry.release(name)
         yield from (events, age, failing)
 
-    def _collect_storage(self) -> "Iterator[Metric]":
+    def _collect_storage(self) -> Iterator[Metric]:
         from prometheus_client.core import GaugeMetricFamily
 
         registry, backup = self._tenants.registry, self._tenants.settings.settings.backup
@@ -188,7 +188,7 @@ class MetricsEndpoint:
         yield GaugeMetricFamily("memql_backup_age_seconds", "Time since the last backup of all tenants.", age)
         yield GaugeMetricFamily("memql_backup_interval_seconds", "Time between two backups; 0 without any.", interval)
 
-    def _collect_webhooks(self) -> "Iterator[Metric]":
+    def _collect_webhooks(self) -> Iterator[Metric]:
         from prometheus_client.core import GaugeMetricFamily
 
         labels, webhooks = ["tenant", "webhook"], self._tenants.webhooks
@@ -197,7 +197,7 @@ class MetricsEndpoint:
             failures.add_metric(names, status.failures)
         yield failures
 
-    def _collect_cluster(self) -> "Iterator[Metric]":
+    def _collect_cluster(self) -> Iterator[Metric]:
         from prometheus_client.core import GaugeMetricFamily
 
         status: Any = self._tenants.registry.source.status()
@@ -228,11 +228,11 @@ async def _check_access(request: Request) -> Refusal | None:
     return identity if isinstance(identity, Refusal) else identity.check_server_administrator()
 
 
-def _collect_process(state: State) -> "list[Metric]":
+def _collect_process(state: State) -> list[Metric]:
     return list(state.metrics.collect_process())
 
 
-def _merge_metrics(metrics_by_process: "Mapping[int, Iterable[Metric] | None]") -> "Iterable[Metric]":
+def _merge_metrics(metrics_by_process: Mapping[int, Iterable[Metric] | None]) -> Iterable[Metric]:
     """Return the metrics of several processes, each with the label `process`."""
     from prometheus_client import Metric
 

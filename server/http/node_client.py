@@ -27,7 +27,7 @@ class NodeResponse(NamedTuple):
     status: int
     headers: Mapping[str, str]
     content: bytes = b""
-    chunks: AsyncGenerator[bytes, None] | None = None
+    chunks: AsyncGenerator[bytes] | None = None
 
 
 class NodeClient:
@@ -75,7 +75,7 @@ class NodeClient:
             await self._session.close()
 
 
-async def _read_chunks(response: aiohttp.ClientResponse) -> AsyncGenerator[bytes, None]:
+async def _read_chunks(response: aiohttp.ClientResponse) -> AsyncGenerator[bytes]:
     async with response:
         with suppress(aiohttp.ClientError, OSError):
             async for chunk in response.content.iter_any():

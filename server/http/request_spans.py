@@ -17,7 +17,7 @@ TRACED_PATHS = frozenset({"/graphql", "/graphql/app", "/mcp", "/imports", "/sess
 
 
 @contextmanager
-def trace_request(tracer: "Tracer", connection: HTTPConnection, route: str, path: str) -> Iterator[None]:
+def trace_request(tracer: Tracer, connection: HTTPConnection, route: str, path: str) -> Iterator[None]:
     """Record the block as the span of a request, and add the id of its trace to the lines of the log."""
     from opentelemetry.context import Context
     from opentelemetry.propagate import extract

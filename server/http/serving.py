@@ -9,7 +9,7 @@ from collections.abc import Callable
 from contextlib import ExitStack, suppress
 from functools import partial
 from types import FrameType
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TYPE_CHECKING
 
 import structlog
 import uvicorn
@@ -43,7 +43,7 @@ SHUTDOWN_SECONDS = 10
 DRAIN_SECONDS = 3
 """Time, before that, for subscribers to receive their queued messages and the cursor to resume from."""
 
-RunningCheck: TypeAlias = Callable[[], bool]
+RunningCheck = Callable[[], bool]
 """Returns False once the server has been told to stop."""
 
 
@@ -55,7 +55,7 @@ class Server(uvicorn.Server):
         config: uvicorn.Config,
         streams: OperationStreams,
         on_started: Callable[[RunningCheck], None],
-        peers: "ClusterNode | ServerProcess | None",
+        peers: ClusterNode | ServerProcess | None,
         background: ExitStack | None = None,
     ) -> None:
         """`background` is closed at the end of the shutdown: after SIGTERM, uvicorn then ends the process."""
@@ -103,7 +103,7 @@ class Server(uvicorn.Server):
         )
 
 
-def _load_embedder(settings: Settings, embedder: "Embedder | None") -> None:
+def _load_embedder(settings: Settings, embedder: Embedder | None) -> None:
     if refusal := install_missing_model(settings) or warm_up(embedder):
         structlog.get_logger(__name__).error("the embedding model can't be loaded", problem=str(refusal))
 
@@ -113,8 +113,8 @@ def serve(
     schema: Schema,
     listener: socket.socket,
     on_started: Callable[[RunningCheck], None],
-    peers: "ClusterNode | ServerProcess | None" = None,
-    embedder: "Embedder | None" = None,
+    peers: ClusterNode | ServerProcess | None = None,
+    embedder: Embedder | None = None,
 ) -> None:
     """Serve until told to stop; then finish running requests and close every tenant. `peers` is this server as a node
     of a cluster, or this process if the server has several. `embedder` is that of the settings, if it exists."""

@@ -74,7 +74,7 @@ class _CheckedStream(io.RawIOBase):
     def tell(self) -> int:
         return self._position
 
-    def readinto(self, buffer: "WriteableBuffer") -> int:
+    def readinto(self, buffer: WriteableBuffer) -> int:
         target, remaining = memoryview(buffer), self._info.file_size - self._position
         data = self._content.read(min(len(target), remaining))
         self._position += len(data)

@@ -2,12 +2,12 @@
 
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from typing import Any, TypeAlias
+from typing import Any
 
 from memql.errors import Problem
 from server.importers.lines import Location, Record, RefusedInputError, locate_skipped
 
-Data: TypeAlias = Mapping[str, Any]
+Data = Mapping[str, Any]
 
 _INVISIBLE = re.compile(r"[\x00-\x1f\x7f-\x9f\u200e\u200f\u202a-\u202e\u2066-\u2069]")
 

@@ -7,7 +7,7 @@ A line is an event or an item to record, whatever the format of its file. `line_
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from datetime import datetime, tzinfo
-from typing import Any, TypeAlias
+from typing import Any
 
 from memql.errors import Problem
 
@@ -156,8 +156,8 @@ class Notice:
     text: str
 
 
-Line: TypeAlias = EventLine | ItemLine | RefusedLine
-Record: TypeAlias = Line | Skipped | Notice
+Line = EventLine | ItemLine | RefusedLine
+Record = Line | Skipped | Notice
 """What the reader of a format yields."""
 
 

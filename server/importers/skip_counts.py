@@ -21,7 +21,7 @@ class SkipCounts(Counter[str]):
             text = " ".join(skipped.text[:EXAMPLE_CHARACTERS].split())
             self.examples[skipped.reason] = f"{skipped.location}: {text}" if text else str(skipped.location)
 
-    def move_to(self, other: "SkipCounts") -> None:
+    def move_to(self, other: SkipCounts) -> None:
         other.update(self)
         other.examples = self.examples | other.examples
         self.clear()

@@ -144,7 +144,7 @@ def is_encoding(name: str) -> bool:
     """Return whether this is the name of a text encoding. Those of host names take quadratic time, and are left out."""
     try:
         return bool("a".encode(name)) and codecs.lookup(name).name not in ("idna", "punycode")
-    except (LookupError, ValueError):
+    except LookupError, ValueError:
         return False
 
 

@@ -41,7 +41,7 @@ def parse_zone(name: str) -> tzinfo | None:
         return load_zone(name)
     try:  # The machine may know further names, such as `localtime`.
         return datetime.strptime(name, "%z").tzinfo if name[:1] in "+-" else ZoneInfo(name)
-    except (OSError, ValueError, LookupError):
+    except OSError, ValueError, LookupError:
         return None
 
 
@@ -142,7 +142,7 @@ def _parse_words(text: str) -> date | datetime | None:
     try:
         first, second = (parser.parse(text, default=default, tzinfos=_find_zone) for default in _DEFAULTS)
         first.isoformat()  # An offset of more than a day fails only here.
-    except (ValueError, ArithmeticError):
+    except ValueError, ArithmeticError:
         return None
     if first != second:
         return None

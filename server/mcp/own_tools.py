@@ -2,7 +2,7 @@
 
 import logging
 from collections.abc import Awaitable, Callable, Mapping
-from typing import Any, TypeAlias
+from typing import Any
 
 from mcp.server.mcpserver.exceptions import ToolError
 from mcp.types import CallToolResult, Tool, ToolAnnotations
@@ -13,7 +13,7 @@ from server.graphql_calls import build_mutation, parse_refusal
 from server.mcp.idempotency_keys import add_idempotency_key
 from server.mcp.results import to_result
 
-Executor: TypeAlias = Callable[..., Awaitable[dict[str, Any] | Refusal]]
+Executor = Callable[..., Awaitable[dict[str, Any] | Refusal]]
 """Runs a GraphQL operation with the given variables."""
 
 _LIST = "{ tools { name description parameters writes } }"

@@ -45,7 +45,7 @@ class ProcessSockets:
     outbox: socket.socket
 
     @classmethod
-    def create(cls) -> "ProcessSockets":
+    def create(cls) -> ProcessSockets:
         inbox, outbox = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
         outbox.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 2 * MAX_MESSAGE)
         inbox.setblocking(False)
@@ -122,7 +122,7 @@ class ServerProcess:
                 raise ProcessEndedError
             try:
                 result: T = connection.recv()
-            except (EOFError, ConnectionError):
+            except EOFError, ConnectionError:
                 raise ProcessEndedError from None
             return result
 

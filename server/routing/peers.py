@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping
-from typing import Any, TypeAlias
+from typing import Any
 
 import orjson
 
@@ -15,10 +15,10 @@ from engine.tenant.tenant import Tenant
 from memql.catalog.partitions import Partition, PartitionMap, describe_partition
 from memql.errors import Problem, Reason, Refusal, unavailable
 
-Handler: TypeAlias = Callable[[Tenant, Any], Awaitable[Any]]
+type Handler = Callable[[Tenant, Any], Awaitable[Any]]
 """Takes an open journal and the argument of a call, and returns JSON data or a refusal. It may run twice,
 unless the call says otherwise."""
-Send: TypeAlias = Callable[[str, bytes, bool], Awaitable[bytes | None]]
+Send = Callable[[str, bytes, bool], Awaitable[bytes | None]]
 """Sends a call to the process with a journal, and returns the response; None if this process has the journal. Raises
 `TimeoutError` if no process responds for it. The flag says whether it may be sent again after a lost connection."""
 

@@ -1,14 +1,14 @@
 """The directives of type definitions, and what to write for the features of `@neo4j/graphql` that are missing here."""
 
 from collections.abc import Iterable, Mapping
-from typing import Any, TypeAlias
+from typing import Any
 
 from graphql import DirectiveLocation, build_schema
 
 from memql.errors import is_typo, suggest_name
 from server.typedefs.access_rules import ACCESS_DIRECTIVES
 
-Directives: TypeAlias = Mapping[str, Mapping[str, Any]]
+type Directives = Mapping[str, Mapping[str, Any]]
 """The arguments of the directives of one definition, by their names."""
 
 _OTHER_DIRECTIVES = """

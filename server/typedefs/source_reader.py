@@ -49,7 +49,7 @@ class SourceReader:
             message = error.description[:_MAX_MESSAGE_CHARACTERS].rstrip(".")
             span = find_span(self._text, next(iter(error.positions or ()), 0))
             self._add_problem(message, span, "write types such as `type Customer @node { name: String! }`")
-        except (GraphQLError, RecursionError):
+        except GraphQLError, RecursionError:
             self._add_problem("the file is nested too deeply", find_span(self._text, 0), "remove the nested brackets")
         return None
 

@@ -5,7 +5,7 @@ mutation that relies on it writes what it should have refused.
 """
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from typing import Literal, NamedTuple, TypeAlias
+from typing import Literal, NamedTuple
 
 from memql import ir
 from memql.catalog.access_rules import NO_RULE, AccessRule, Operation
@@ -31,9 +31,9 @@ from server.typedefs.definitions import (
 )
 from server.typedefs.value_shapes import RelationShape, Shape, ValueShapes
 
-Severity: TypeAlias = Literal["error", "warning", "remark"]
+type Severity = Literal["error", "warning", "remark"]
 """An error is a near miss of a declared name. A remark may be intended, so it counts only if a change causes it."""
-_Entries: TypeAlias = Mapping[str, Sequence[Shape]]
+type _Entries = Mapping[str, Sequence[Shape]]
 
 _NODE_NAMES = frozenset({*ACCESS_PROPERTIES, *TIME_PROPERTIES, *COMMON_PROPERTIES, *STATE})
 _RELATION_NAMES = frozenset({"weight", *TIME_PROPERTIES})

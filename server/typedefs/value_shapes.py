@@ -5,7 +5,7 @@ The binder can't: to it, a plain node may have any property. A list has the shap
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from memql import ir
 from memql.binder.names import plain_kinds, required_labels
@@ -26,7 +26,7 @@ class RelationShape(NamedTuple):
     properties: PropertiesType | None
 
 
-Shape: TypeAlias = NodeType | RelationShape | PropertyField | ir.MapLiteral | ir.Constant | None
+type Shape = NodeType | RelationShape | PropertyField | ir.MapLiteral | ir.Constant | None
 """One thing that a value may be. A `PropertyField` stands for the values of a field or an argument, and None for
 anything."""
 

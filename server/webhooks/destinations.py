@@ -37,7 +37,7 @@ def find_destination_problems(destinations: str) -> list[Problem]:
     ]
 
 
-def _parse_url(text: str) -> "URL | None":
+def _parse_url(text: str) -> URL | None:
     from yarl import URL
 
     if len(text) > MAX_URL_CHARACTERS or not text.isprintable() or " " in text:
@@ -51,6 +51,6 @@ def _parse_url(text: str) -> "URL | None":
     return url if is_http and not has_extras and not _AMBIGUOUS_PATH.search(url.path) else None
 
 
-def _is_below(url: "URL", allowed: "URL") -> bool:
+def _is_below(url: URL, allowed: URL) -> bool:
     has_same_origin = (url.scheme, url.raw_host, url.port) == (allowed.scheme, allowed.raw_host, allowed.port)
     return has_same_origin and f"{url.raw_path}/".startswith(f"{allowed.raw_path.rstrip('/')}/")

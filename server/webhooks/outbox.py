@@ -6,7 +6,6 @@ the receiver takes no space, and what was erased meanwhile is not sent.
 
 from collections.abc import Callable
 from dataclasses import dataclass, replace
-from typing import TypeAlias
 
 from engine.runtime.refusals import RefusedError, unwrap
 from engine.tenant.tenant import Tenant
@@ -20,7 +19,7 @@ from server.webhooks.webhook import Offset, Webhook
 MAX_WEBHOOKS = 20
 """Webhooks of a tenant."""
 
-BatchReader: TypeAlias = Callable[[Tenant, Webhook], tuple[bytes | None, Offset]]
+type BatchReader = Callable[[Tenant, Webhook], tuple[bytes | None, Offset]]
 """Returns the body of the next request, or None if the next records have nothing for it, and where they end."""
 
 

@@ -70,7 +70,7 @@ class WebhookSender:
             raise DeliveryError(f"the receiver did not respond within {RESPONSE_SECONDS} seconds") from None
         except aiohttp.ClientSSLError:
             raise DeliveryError("TLS failed: check the receiver's certificate, or set SSL_CERT_FILE") from None
-        except (aiohttp.ClientError, OSError):
+        except aiohttp.ClientError, OSError:
             raise DeliveryError("the connection to the receiver failed") from None
         if not 200 <= status < 300:
             note = "; redirects are not followed" if 300 <= status < 400 else ""

@@ -4,7 +4,7 @@ import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Protocol, TypeAlias
+from typing import Protocol
 
 from engine.runtime.durable_files import replace_file
 from engine.runtime.refusals import RefusedError
@@ -15,7 +15,7 @@ from server.webhooks.webhook import Webhook, decode_webhooks, encode_webhooks
 
 WEBHOOKS_FILE = "webhooks.json"
 
-WebhookChange: TypeAlias = Callable[[dict[str, Webhook]], None]
+type WebhookChange = Callable[[dict[str, Webhook]], None]
 """Changes the webhooks of a tenant in place. It may be called several times."""
 
 

@@ -6,7 +6,7 @@ that was restored or imported elsewhere would send to the receivers of the origi
 
 from collections.abc import Mapping
 from dataclasses import asdict, dataclass
-from typing import Any, TypeAlias
+from typing import Any
 
 import orjson
 
@@ -17,7 +17,7 @@ from memql.errors import unavailable
 FORMAT = 2
 """The newest format. 2 has added `types`, and is written only if a webhook has some."""
 
-Offset: TypeAlias = tuple[int, int]
+Offset = tuple[int, int]
 """The position of a record, and the index of a change in it."""
 
 
@@ -74,7 +74,7 @@ def decode_webhooks(content: bytes) -> dict[str, Webhook]:
             message = "the webhooks of this tenant were written by a newer version of MemQL"
             raise RefusedError(unavailable("WEBHOOKS_NEWER", message, "install that version, or a later one"))
         webhooks = {fields["id"]: decode_webhook(fields) for fields in document["webhooks"]}
-    except (ValueError, KeyError, TypeError, AttributeError):
+    except ValueError, KeyError, TypeError, AttributeError:
         hint = "delete webhooks.json in the tenant's directory, and create them again"
         raise RefusedError(unavailable("WEBHOOKS_UNUSABLE", "the webhooks of this tenant are damaged", hint)) from None
     return webhooks

@@ -23,10 +23,10 @@ class Quote:
 
 def quote(
     cents: Annotated[list[int], "The prices."],
-    note: "str | None",
+    note: str | None,
     speed: Literal["slow", "fast"] = "slow",
     idempotency_key: str | None = None,
-) -> "Unknown":  # noqa: F821
+) -> Unknown:  # noqa: F821
     """Add up prices."""
     return [Quote(sum(cents), date(2027, 3, 1)), note, speed, idempotency_key]
 

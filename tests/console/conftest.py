@@ -84,7 +84,7 @@ def browser() -> Browser:
 
 
 @pytest.hookimpl(wrapper=True)
-def pytest_runtest_teardown(nextitem: pytest.Item | None) -> Generator[None, None, None]:
+def pytest_runtest_teardown(nextitem: pytest.Item | None) -> Generator[None]:
     """Close Chromium before a test of another folder: while Playwright runs, no asynchronous test can."""
     try:
         return (yield)

@@ -38,7 +38,7 @@ class RequestHandler(BaseHTTPRequestHandler):
     """Handles a request with the next responder of the script, or with the default if the script is empty."""
 
     protocol_version = "HTTP/1.1"
-    server: "_Server"
+    server: _Server
     recorded_request: RecordedRequest
 
     def do_POST(self) -> None:
@@ -67,7 +67,7 @@ Responder = Callable[[RequestHandler], None]
 
 class _Server(socketserver.ThreadingTCPServer):
     allow_reuse_address = daemon_threads = True
-    api: "Api"
+    api: Api
 
     def handle_error(self, request: Any, client_address: Any) -> None:
         """Ignore broken connections: the tested client closes them."""
@@ -79,7 +79,7 @@ class Api:
     it received."""
 
     url: str
-    default: "Responder"
+    default: Responder
     script: deque[Responder] = field(default_factory=deque)
     requests: list[RecordedRequest] = field(default_factory=list)
 

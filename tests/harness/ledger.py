@@ -77,7 +77,7 @@ class Ledger:
     def close(self) -> None:
         self.journal.close()
 
-    def reopen(self) -> "Ledger":
+    def reopen(self) -> Ledger:
         self.close()
         return Ledger(self.directory, self.clock, self.limits)
 

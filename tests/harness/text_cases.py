@@ -6,7 +6,6 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta, tzinfo
 from pathlib import Path
-from typing import TypeAlias
 from zoneinfo import ZoneInfo
 
 from engine.text.annotated_text import AnnotatedText
@@ -50,7 +49,7 @@ class Scores:
 
 # Time expressions
 
-Time: TypeAlias = tuple[str, str, TimeSpan]
+Time = tuple[str, str, TimeSpan]
 """The characters of an expression, its relation and its time."""
 
 

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from itertools import pairwise
 from pathlib import Path
-from typing import Any, TypeAlias
+from typing import Any
 
 import pytest
 
@@ -110,7 +110,7 @@ class RepeatedSteps:
     has_rising_importance: bool = False
 
 
-PathPart: TypeAlias = Step | RepeatedSteps
+type PathPart = Step | RepeatedSteps
 
 
 @dataclass(frozen=True)

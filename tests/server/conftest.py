@@ -125,7 +125,7 @@ class Caller:
                 await self.streams.close(1)
                 await self._entry.state.streams.close(1)
 
-    def acting_as(self, principal: Principal, scopes: frozenset[Scope] = frozenset(Scope)) -> "Caller":
+    def acting_as(self, principal: Principal, scopes: frozenset[Scope] = frozenset(Scope)) -> Caller:
         """Return a client of the same tenants that is authenticated as `principal`."""
         identity = Identity(principal, scopes)
         endpoint = Endpoint(TenantAccess(self.tenants), fixed_identity(identity), "default", RequestLimits())

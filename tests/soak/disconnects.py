@@ -183,7 +183,7 @@ async def connect_and_abort(url: str, rng: random.Random) -> None:
             else:
                 await _open_websocket(reader, writer, abort_point, document)
         await asyncio.sleep(rng.choice((0, 0, 0.005)))
-    except (OSError, TimeoutError, asyncio.IncompleteReadError):
+    except OSError, TimeoutError, asyncio.IncompleteReadError:
         pass
     finally:
         writer.transport.abort()

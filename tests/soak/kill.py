@@ -75,7 +75,7 @@ def principal(writer: int) -> Principal:
     return Principal(f"usr_{writer}")
 
 
-def generate_commands(writer: int, rng: random.Random) -> Generator[Command, Sequence[str], None]:
+def generate_commands(writer: int, rng: random.Random) -> Generator[Command, Sequence[str]]:
     """Generate an endless mix of commands. Pass the ids that each one created to `send`."""
     known_ids: list[str] = []
     number = 0

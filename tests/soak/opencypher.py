@@ -47,7 +47,7 @@ class Scenario:
     table: list[list[str]] = field(default_factory=list)
     """The names of the expected columns, then the rows."""
     side_effects: dict[str, int] = field(default_factory=dict)
-    controls: list["Scenario"] = field(default_factory=list)
+    controls: list[Scenario] = field(default_factory=list)
     """Queries that check the graph afterwards."""
 
 

@@ -13,7 +13,7 @@ from transformers import WhisperForConditionalGeneration, WhisperProcessor  # ty
 MODEL, RATE = "openai/whisper-tiny", 16_000
 
 
-def read_samples(path: str) -> "np.typing.NDArray[np.float64]":
+def read_samples(path: str) -> np.typing.NDArray[np.float64]:
     with wave.open(path) as file:
         samples, rate = np.frombuffer(file.readframes(file.getnframes()), np.int16) / 32_768, file.getframerate()
     return np.interp(np.arange(0, len(samples), rate / RATE), np.arange(len(samples)), samples)

@@ -296,7 +296,7 @@ class BusyExtractor:
         extraction = RuleFactExtractor().extract(events, new_events, names)
         return Extraction(extraction.facts, ModelUsage(1, 100, 10))
 
-    def limit_calls(self, max_calls: int) -> "BusyExtractor":
+    def limit_calls(self, max_calls: int) -> BusyExtractor:
         return self
 
 

@@ -7,7 +7,7 @@ ended do, since they happened.
 import heapq
 from collections import Counter
 from collections.abc import Mapping
-from typing import Literal, NamedTuple, TypeAlias
+from typing import Literal, NamedTuple
 
 import numpy as np
 
@@ -17,7 +17,7 @@ from engine.database.read.read_view import ReadView
 from engine.database.read.search_counts import QUARTER_HOUR, SearchCounts
 from memql.catalog.kinds import ANSWER_KIND
 
-TimeField: TypeAlias = Literal["valid_from", "recorded_at"]
+type TimeField = Literal["valid_from", "recorded_at"]
 
 _COUNTED_KINDS = {"events": "Event", "memories": "Memory", "facts": "Fact", "answers": ANSWER_KIND}
 _EARLIEST = -(2**62)

@@ -1,7 +1,7 @@
 """The period of analytics, divided into hours, days, weeks or months at the caller's offset from UTC."""
 
 from dataclasses import dataclass
-from typing import Literal, TypeAlias, get_args
+from typing import Literal, get_args
 
 import numpy as np
 from numpy.typing import NDArray
@@ -11,7 +11,7 @@ from engine.limits import Limits
 from engine.runtime.refusals import RefusedError
 from memql.errors import Problem, Reason, Refusal, invalid
 
-Interval: TypeAlias = Literal["hour", "day", "week", "month"]
+Interval = Literal["hour", "day", "week", "month"]
 
 MAX_UTC_OFFSET = 18 * 3_600
 """In seconds, as in ISO 8601 libraries."""

@@ -89,7 +89,7 @@ def open_storage(location: str) -> BackupStorage:
     except ProfileError as error:
         message = f"the AWS profile for {location} can't be used ({error})"
         raise StorageError(unavailable("BACKUP_UNUSABLE", message, CHECK_PROFILE)) from None
-    except (BaseError, ValueError):
+    except BaseError, ValueError:
         hint = "use a directory, or a URL such as s3://bucket/folder, gs://bucket/folder or az://container/folder"
         if location.startswith("az://"):
             hint = "write az://container/folder, and name the account in AZURE_STORAGE_ACCOUNT_NAME"
@@ -173,7 +173,7 @@ class DirectoryStorage:
 class ObjectStorage:
     """Stores backups in a bucket. Each file is complete or does not exist."""
 
-    def __init__(self, store: "ObjectStore", url: str, upload_store: "ObjectStore | None" = None) -> None:
+    def __init__(self, store: ObjectStore, url: str, upload_store: ObjectStore | None = None) -> None:
         """`upload_store` is the same bucket with more time. Other requests should notice soon that it hangs."""
         self._store = store
         self._upload_store = upload_store or store

@@ -7,7 +7,7 @@ order of the changes: the numbers that the index gives to versions, and which ve
 import base64
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any, TypeAlias, get_args
+from typing import Any, get_args
 
 from engine.model.events import (
     CatalogSet,
@@ -84,7 +84,7 @@ def invalid_data(code: str, message: str, place: str = "", hint: str = "") -> Re
     return RefusedError(invalid(code, message, place, hint))
 
 
-RootLookup: TypeAlias = Callable[[str], int]
+type RootLookup = Callable[[str], int]
 """Returns the root of the item or relation with that id. Raises `RefusedError` if there is none."""
 
 
@@ -342,5 +342,5 @@ def read_value(format_: ValueFormat, data: Any, find_root: RootLookup, place: st
         (problem,) = error.refusal.problems
         place = ".".join(filter(None, (place, problem.place)))
         raise RefusedError(replace(error.refusal, problems=(replace(problem, place=place),))) from None
-    except (ValueError, TypeError, KeyError, AttributeError, OverflowError, InvalidTimeError):
+    except ValueError, TypeError, KeyError, AttributeError, OverflowError, InvalidTimeError:
         raise invalid_data("INVALID_VALUE", f"{format_.expected} is expected", place) from None

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from operator import attrgetter
-from typing import Any, TypeAlias
+from typing import Any
 
 import numpy as np
 
@@ -48,8 +48,8 @@ from memql.types.values import iso
 PART_BYTES = 1_000_000
 """Size of the records in one part: limits the memory of the server and the time for one response."""
 
-Line: TypeAlias = dict[str, Any]
-EventSelection: TypeAlias = Callable[[Event], Event | None]
+Line = dict[str, Any]
+type EventSelection = Callable[[Event], Event | None]
 """Returns an event as it is exported, or None to leave it out."""
 
 

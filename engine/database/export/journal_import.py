@@ -8,7 +8,7 @@ import sqlite3
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import closing, contextmanager
 from pathlib import Path
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 from engine.database.backup.tenant_restore import RestoredJournal
 from engine.database.export.change_format import (
@@ -55,7 +55,7 @@ _INDEX_ERRORS = (LookupError, ValueError, TypeError, OverflowError, sqlite3.Inte
 """Exceptions that adding a record can raise if its lines were changed: the index expects what a server has decided."""
 _REPEAT = "copy the file again, or repeat the export"
 
-NumberedLine: TypeAlias = tuple[int, Mapping[str, Any]]
+type NumberedLine = tuple[int, Mapping[str, Any]]
 """A line of the file: its number, from 1, and its content."""
 
 
@@ -297,7 +297,7 @@ def _read_request(data: Any) -> tuple[tuple[str, ...], bytes, bytes]:
     """Return the ids of a receipt, and the digests by which a repeated request is recognized."""
     try:
         return tuple(map(str, data["ids"])), bytes.fromhex(data["key"]), bytes.fromhex(data["request"])
-    except (ValueError, TypeError, KeyError):
+    except ValueError, TypeError, KeyError:
         raise invalid_data("INVALID_VALUE", "`key`, `request` and `ids` are expected", IDEMPOTENCY) from None
 
 

@@ -32,7 +32,7 @@ class Pairs:
     ends: Numbers
     weights: Weights
 
-    def take(self, selection: Numbers | Mask) -> "Pairs":
+    def take(self, selection: Numbers | Mask) -> Pairs:
         return Pairs(self.ends[selection], self.weights[selection])
 
 

@@ -10,15 +10,14 @@ Positions and forces are complex numbers, x + iy.
 
 from dataclasses import dataclass
 from functools import cache
-from typing import TypeAlias
 
 import numpy as np
 from numpy.typing import NDArray
 
 from engine.database.projections.columns.version_columns import Mask, Numbers
 
-Positions: TypeAlias = NDArray[np.complex128]
-Weights: TypeAlias = NDArray[np.float64]
+Positions = NDArray[np.complex128]
+Weights = NDArray[np.float64]
 
 _NEW_STEPS, _UPDATE_STEPS = 100, 30
 """Steps of a layout in which most nodes are new, and of one with fewer new ones."""

@@ -28,7 +28,7 @@ def reads_calls_by_default(index: ItemIndex) -> bool:
     # Only the header is read: the first record may be large, and damage to its content must not refuse the tenant.
     try:
         return orjson.loads(unpack_record(row).header).get("reads_calls") is True
-    except (ValueError, AttributeError):
+    except ValueError, AttributeError:
         return False  # `memql verify` reports the damage.
 
 

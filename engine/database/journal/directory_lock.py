@@ -72,5 +72,5 @@ def _parse_holder(data: bytes) -> tuple[int, str, str]:
     try:
         holder = orjson.loads(data)
         return int(holder["pid"]), str(holder["command"]), str(holder.get("url", ""))
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         return 0, "just started", ""

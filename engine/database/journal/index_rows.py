@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterable, Sequence
 from functools import cache
 from itertools import chain
 from operator import mul
-from typing import Any, TypeAlias
+from typing import Any
 
 import numpy as np
 import orjson
@@ -24,7 +24,7 @@ from engine.model.references import DOMAINS
 from engine.model.state import ItemState, RelationState
 from memql.types.values import Value, properties_from_json
 
-Row: TypeAlias = tuple[Any, ...]
+Row = tuple[Any, ...]
 """A row of `items` or `relations`: its numbers, their checksum, its id and its content."""
 
 ITEM_COLUMNS = (
@@ -62,7 +62,7 @@ BAD_ROW_ERRORS = (TypeError, ValueError, KeyError, IndexError, AttributeError, O
 
 def row_checksum(numbers: Sequence[int]) -> int:
     """Return a checksum of a row's numbers that changes with any of them."""
-    total: int = sum(map(mul, numbers, _CHECKSUM_FACTORS)) & _UINT64_MASK
+    total: int = sum(map(mul, numbers, _CHECKSUM_FACTORS, strict=False)) & _UINT64_MASK
     return total - 2**64 if total >= 2**63 else total
 
 
@@ -89,7 +89,7 @@ def column_checksums(columns: Sequence[Sequence[int]]) -> list[int]:
 
 
 def content_checksums(ids: Iterable[str], bodies: Iterable[bytes]) -> list[int]:
-    return list(map(zlib.crc32, bodies, map(zlib.crc32, map(str.encode, ids))))
+    return list(map(zlib.crc32, bodies, map(zlib.crc32, map(str.encode, ids)), strict=True))
 
 
 def content_checksum(id_: str, body: bytes | None) -> int:
@@ -112,7 +112,7 @@ def verified_numbers(rows: Sequence[Row], columns: Sequence[str]) -> NDArray[np.
     try:
         records = np.array([row[: count + 1] for row in rows], _row_type(tuple(columns)))
         numbers = records.view(np.int64).reshape(-1, count + 1)
-    except (TypeError, ValueError, OverflowError):  # A value has another type than the one it was written with.
+    except TypeError, ValueError, OverflowError:  # A value has another type than the one it was written with.
         return None
     is_valid = np.array_equal(numbers[:, :-1] @ _SIGNED_FACTORS[:count], numbers[:, -1])
     return numbers[:, :-1] if is_valid else None
@@ -159,7 +159,7 @@ def decode_items(rows: Sequence[Row], name_of: Callable[[int], str]) -> list[Ite
     *numbers, _, ids, stored_bodies = zip(*rows, strict=True)
     bodies = unpack_bodies(stored_bodies)
     try:
-        if list(map(content_checksum, ids, bodies)) != list(numbers[-1]):
+        if list(map(content_checksum, ids, bodies, strict=True)) != list(numbers[-1]):
             raise ValueError
         return _create_items(numbers, ids, bodies, name_of)
     except BAD_ROW_ERRORS:
@@ -177,7 +177,7 @@ def decode_contents(
     try:
         checksums, ids, stored_bodies = zip(*rows, strict=True)
         bodies = unpack_bodies(stored_bodies)
-        numbers[:, -1] = list(map(content_checksum, ids, bodies))
+        numbers[:, -1] = list(map(content_checksum, ids, bodies, strict=True))
         are_valid = numbers @ _SIGNED_FACTORS[: len(ITEM_COLUMNS)] == list(checksums)
         states = _create_items(numbers.T.tolist(), ids, bodies, name_of)
     except BAD_ROW_ERRORS:
@@ -198,6 +198,7 @@ def _create_items(
         ItemState, ids, root, dense, version, map(name_of, kind), map(name_of, owner), map(DOMAINS.__getitem__, domain),
         stream, born, died, valid_from, valid_to, recorded_at, retired_at, labels, properties,
         (body is None for body in bodies),
+        strict=True,
     )  # fmt: skip
     return list(states)
 

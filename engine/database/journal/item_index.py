@@ -10,7 +10,7 @@ from collections.abc import Callable, Collection, Iterable, Sequence
 from contextlib import suppress
 from itertools import pairwise
 from operator import attrgetter
-from typing import Any, TypeAlias
+from typing import Any
 
 import numpy as np
 import orjson
@@ -78,7 +78,7 @@ _ADD_KEY = "INSERT INTO keys VALUES (?, ?, ?)"
 _HOME_POSITION = "home_position"
 """A state value of no item, under the root 0."""
 
-FindFirstUses: TypeAlias = Callable[[int, Sequence[int]], tuple[int, int]]
+type FindFirstUses = Callable[[int, Sequence[int]], tuple[int, int]]
 """Given the number of a name and the versions that lose their authors, returns a dense id and a row of the relations
 before which nothing else uses that name."""
 

@@ -189,7 +189,7 @@ class Journal:
         outcome is still unknown, and nothing has changed, if the disk still fails."""
         try:
             self._reopen()
-        except (sqlite3.Error, OSError):
+        except sqlite3.Error, OSError:
             return AppendOutcome.UNKNOWN
         return AppendOutcome.ACKNOWLEDGED if self.last_hash == batch[-1].hash else AppendOutcome.ABSENT
 
@@ -234,7 +234,7 @@ class Journal:
             (is_busy, _, _) = self.db.execute("PRAGMA wal_checkpoint(TRUNCATE)").fetchone()
             if not is_busy:
                 sync_file(self.path.with_name(f"{self.path.name}-wal"))  # SQLite doesn't sync the truncation.
-        except (sqlite3.Error, OSError):
+        except sqlite3.Error, OSError:
             return False
         return not is_busy
 
@@ -322,7 +322,7 @@ def is_disk_full(error: Exception) -> bool:
     return isinstance(error, DiskFullError) or getattr(error, "sqlite_errorcode", None) == sqlite3.SQLITE_FULL
 
 
-def require_intact(entry: T | RecordDamage) -> T:
+def require_intact[T](entry: T | RecordDamage) -> T:
     """Return a record that was decoded or checked, or raise `JournalError` if it is damaged."""
     if isinstance(entry, RecordDamage):
         raise JournalError(f"the record at position {entry.position} is damaged: {entry.problem}")

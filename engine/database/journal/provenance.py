@@ -10,7 +10,7 @@ import struct
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass
-from typing import Any, TypeAlias
+from typing import Any
 
 import orjson
 
@@ -27,7 +27,7 @@ from engine.model.record_format import (
 )
 from engine.model.state import ItemState, RelationState
 
-VersionState: TypeAlias = ItemState | RelationState
+type VersionState = ItemState | RelationState
 
 _RECORDS_WITH_PREVIOUS_HASH = """
     SELECT r.position, r.at, r.header, r.frames, r.hash,
@@ -128,7 +128,7 @@ def _read_changes(
                 changes[number] = VersionChange(
                     record.position, record.recorded_at, header["actor"], header["command"], reason
                 )
-        except (ValueError, KeyError, TypeError, struct.error):
+        except ValueError, KeyError, TypeError, struct.error:
             raise JournalError(f"the record at position {record.position} is damaged") from None
     if len(changes) < len(positions):
         raise JournalError("the index refers to records that do not hold the versions it lists")

@@ -11,7 +11,7 @@ But the frames of a document's sections refer to each other for what they share 
 import zlib
 from binascii import hexlify, unhexlify
 from collections.abc import Callable, Sequence
-from typing import Any, TypeAlias
+from typing import Any
 
 import numpy as np
 import orjson
@@ -21,7 +21,7 @@ from engine.model.record_format import ERASED_LENGTH, SALT_BYTES, StoredRecord, 
 from engine.model.relation_runs import RUN_TAG
 from engine.model.rounded_vectors import pack_vectors, packed_type, unpack_vectors
 
-RecordRow: TypeAlias = tuple[int, int, bytes, bytes, bytes]
+type RecordRow = tuple[int, int, bytes, bytes, bytes]
 
 RECORD_COLUMNS = "position, at, header, frames, hash"
 

@@ -1,7 +1,6 @@
 """Write records to a journal and its index, in the same way on the node that decides them and on those that follow."""
 
 from collections.abc import Iterable, Iterator
-from typing import TypeAlias
 
 from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import AppendOutcome, Journal, JournalError
@@ -11,7 +10,7 @@ from engine.model.record_format import Record, RecordDamage, StoredRecord, weigh
 
 _TRANSACTION_BYTES = 2_000_000
 
-_Entry: TypeAlias = tuple[StoredRecord, Record]
+type _Entry = tuple[StoredRecord, Record]
 
 
 def apply_record(journal: Journal, index: ItemIndex, record: Record, stored_record: StoredRecord) -> None:

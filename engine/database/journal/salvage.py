@@ -104,7 +104,7 @@ def check_records(
 
 def walk_batches(
     db: sqlite3.Connection, after: int = 0, previous_hash: bytes = GENESIS, end: int = FOREVER
-) -> Generator[list[tuple[StoredRecord, Record] | RecordDamage], None, None]:
+) -> Generator[list[tuple[StoredRecord, Record] | RecordDamage]]:
     """Yield the records after a position like `walk_records`, in batches of about 2 MB.
 
     Each batch has a read transaction of its own, which lasts until the next one. A server that uses the journal

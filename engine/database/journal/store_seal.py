@@ -127,5 +127,5 @@ def read_seal(path: Path) -> SealState | None:
         data = orjson.loads(body)
         files = {name: (size, digest) for name, (size, digest) in data["files"].items()}
         return SealState(data["tenant"], data["form"], data["position"], files, data["copies"])
-    except (OSError, ValueError, KeyError, TypeError):
+    except OSError, ValueError, KeyError, TypeError:
         return None

@@ -5,7 +5,7 @@ import threading
 from collections import deque
 from contextlib import suppress
 from dataclasses import dataclass, field
-from typing import Literal, NamedTuple, TypeAlias
+from typing import Literal, NamedTuple
 
 from engine.database.live.row_diff import Row
 from engine.database.query.result import Column
@@ -55,7 +55,7 @@ class Resume:
     reason: Literal["slow", "closing"]
 
 
-LiveMessage: TypeAlias = Snapshot | Delta | Resume | Refusal
+type LiveMessage = Snapshot | Delta | Resume | Refusal
 """A refusal is always the last message."""
 
 

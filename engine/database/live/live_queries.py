@@ -10,7 +10,7 @@ A snapshot with the deltas after it always equals the result at the cursor. Subs
 import asyncio
 from collections.abc import AsyncGenerator, Iterable, Mapping
 from dataclasses import dataclass, field, replace
-from typing import Any, TypeAlias
+from typing import Any
 
 import structlog
 
@@ -55,7 +55,7 @@ _STORE_WAIT_MS = 500
 _RETRY_DELAY = 1.0
 """Seconds until a query that could not run is retried."""
 
-QueryKey: TypeAlias = tuple[str, str, Principal | None]
+type QueryKey = tuple[str, str, Principal | None]
 
 
 @dataclass(frozen=True, slots=True)
@@ -110,7 +110,7 @@ class LiveQueries(Worker):
 
     async def listen(
         self, text: str, params: Mapping[str, Any], principal: Principal, *, after: Cursor | None = None
-    ) -> AsyncGenerator[LiveMessage, None]:
+    ) -> AsyncGenerator[LiveMessage]:
         """Yield the rows of a LIVE query, then their changes; with a cursor only the changes since. The last value is a
         refusal, or the cursor to resume from."""
         await asyncio.to_thread(self._compile, text, principal)

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 from itertools import chain, islice
-from typing import Any, Protocol, Self, TypeAlias
+from typing import Any, Protocol, Self
 
 import numpy as np
 from numpy.typing import NDArray
@@ -33,7 +33,7 @@ from memql.ir import Variable
 from memql.types.comparison import group_key
 from memql.types.graph_values import Datum, Node, Relation
 
-Indexes: TypeAlias = NDArray[np.int64]
+type Indexes = NDArray[np.int64]
 
 
 FIRST_BATCH_ROWS, MAX_BATCH_ROWS = 512, 16_384
@@ -48,7 +48,7 @@ class Column(Protocol):
 
     def __len__(self) -> int: ...
 
-    def take(self, rows: Indexes) -> "Column":
+    def take(self, rows: Indexes) -> Column:
         """Return the values of these rows, in their order."""
         ...
 
@@ -170,7 +170,7 @@ class Values:
     def __len__(self) -> int:
         return len(self.values)
 
-    def take(self, rows: Indexes) -> "Values":
+    def take(self, rows: Indexes) -> Values:
         fields = {name: numbers[rows] for name, numbers in self.parsed_fields.items()}
         return Values(list(map(self.values.__getitem__, rows.tolist())), fields)
 
@@ -199,7 +199,7 @@ class Floats:
     def __len__(self) -> int:
         return len(self.numbers)
 
-    def take(self, rows: Indexes) -> "Floats":
+    def take(self, rows: Indexes) -> Floats:
         return Floats(self.numbers[rows], self.absent[rows])
 
     def datums(self, graph: LazyGraph) -> Sequence[Datum]:
@@ -226,7 +226,7 @@ class Ids:
     def __len__(self) -> int:
         return len(self.numbers)
 
-    def take(self, rows: Indexes) -> "Ids":
+    def take(self, rows: Indexes) -> Ids:
         return Ids(self.numbers[rows], self.roots[rows])
 
     def datums(self, graph: LazyGraph) -> Sequence[Datum]:
@@ -253,7 +253,7 @@ class PropertyValues:
     def __len__(self) -> int:
         return len(self.numbers)
 
-    def take(self, rows: Indexes) -> "PropertyValues":
+    def take(self, rows: Indexes) -> PropertyValues:
         return PropertyValues(self.property_column, self.numbers[rows])
 
     def datums(self, graph: LazyGraph) -> Sequence[Datum]:
@@ -343,7 +343,7 @@ class NodeLists(LazyValues):
         sizes: Indexes = self.lists.starts[self.numbers + 1] - self.lists.starts[self.numbers]
         return sizes
 
-    def take(self, rows: Indexes) -> "NodeLists":
+    def take(self, rows: Indexes) -> NodeLists:
         return NodeLists(self.lists, self.numbers[rows])
 
     def as_list(self) -> list[Datum]:
@@ -357,14 +357,14 @@ class NodeLists(LazyValues):
 class Paths(LazyValues):
     """Paths without nulls. `parts` has the nodes and relations from which `build` makes them."""
 
-    parts: "Batch"
+    parts: Batch
     lengths: Indexes
-    build: Callable[["Batch"], list[Datum]]
+    build: Callable[[Batch], list[Datum]]
 
     def __len__(self) -> int:
         return len(self.lengths)
 
-    def take(self, rows: Indexes) -> "Paths":
+    def take(self, rows: Indexes) -> Paths:
         return Paths(self.parts.take(rows), self.lengths[rows], self.build)
 
     def as_list(self) -> list[Datum]:
@@ -388,13 +388,13 @@ class Batch:
     size: int
     columns: Mapping[Variable, Column]
 
-    def take(self, rows: Indexes) -> "Batch":
+    def take(self, rows: Indexes) -> Batch:
         return Batch(len(rows), {variable: column.take(rows) for variable, column in self.columns.items()})
 
-    def filter(self, mask: Mask) -> "Batch":
+    def filter(self, mask: Mask) -> Batch:
         return self if mask.all() else self.take(np.flatnonzero(mask))
 
-    def select(self, variables: frozenset[Variable]) -> "Batch":
+    def select(self, variables: frozenset[Variable]) -> Batch:
         """Keep only these variables, and those that hold the rows of an outer plan."""
         if self.columns.keys() <= variables:
             return self
@@ -405,7 +405,7 @@ class Batch:
         }
         return Batch(self.size, columns)
 
-    def with_columns(self, columns: Mapping[Variable, Column]) -> "Batch":
+    def with_columns(self, columns: Mapping[Variable, Column]) -> Batch:
         return Batch(self.size, {**self.columns, **columns})
 
 

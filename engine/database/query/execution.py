@@ -260,7 +260,7 @@ class QueryExecution:
             hint = "limit their length, as in {1,4}, or select fewer paths with ANY SHORTEST"
             raise limit_error("query_path_relations", message, hint)
 
-    def prepare(self, expression: Expression) -> "PreparedExpression":
+    def prepare(self, expression: Expression) -> PreparedExpression:
         return PreparedExpression(self, expression, analyze_expression(expression, self.analysis_cache))
 
     def constant(self, expression: Expression) -> Datum:
@@ -330,7 +330,7 @@ class PreparedExpression:
         return compile_condition(self._expression, self._execution.column_sources)
 
     @cached_property
-    def _stream_condition(self) -> "PreparedExpression | None":
+    def _stream_condition(self) -> PreparedExpression | None:
         condition = self._traits.stream_condition
         return None if condition is None else self._execution.prepare(condition)
 
@@ -351,7 +351,7 @@ class PreparedExpression:
     def _folded_expression(self) -> Expression:
         return fold_constants(self._execution.column_sources, self._expression)
 
-    def _find_inputs(self, batch: Batch) -> "tuple[DistinctInputs, PreparedExpression] | None":
+    def _find_inputs(self, batch: Batch) -> tuple[DistinctInputs, PreparedExpression] | None:
         """Return the distinct inputs of many rows, and the expression for them."""
         if batch.size < max(MIN_COLUMN_ROWS, 1):
             return None

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 from itertools import product
-from typing import TypeAlias, TypeVar
+from typing import TypeVar
 
 import numpy as np
 
@@ -25,7 +25,7 @@ from memql.types.plain_nodes import PLAIN_KIND, list_labels
 from memql.types.values import Value, type_of
 
 K = TypeVar("K")
-Properties: TypeAlias = set[tuple[str, str]]
+type Properties = set[tuple[str, str]]
 """Pairs of a name and a type. A name may have several types."""
 MAX_UNSAMPLED_ROWS = 100_000
 """Nodes, and relations, up to which all are read. That takes a second or two for each."""

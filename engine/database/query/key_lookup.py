@@ -30,7 +30,7 @@ class Matches(NamedTuple):
         bounds = np.cumsum([0, *map(len, lists)])
         return cls(np.fromiter(chain.from_iterable(lists), np.int64), bounds[:-1], bounds[1:])
 
-    def filter(self, mask: Mask) -> "Matches":
+    def filter(self, mask: Mask) -> Matches:
         """Keep those of `versions` for which the mask is true."""
         counts = np.append(0, mask.cumsum())
         return Matches(self.versions[mask], counts[self.begins], counts[self.ends])

@@ -6,7 +6,7 @@ Items are read in large batches when an expression first needs one, and cached f
 from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime
 from itertools import islice
-from typing import TypeAlias, TypeVar
+from typing import TypeVar
 
 import numpy as np
 
@@ -23,7 +23,7 @@ from memql.types.plain_nodes import PLAIN_KIND
 from memql.types.values import instant
 
 T = TypeVar("T")
-ChangeKey: TypeAlias = tuple[int, bool, type, int]
+type ChangeKey = tuple[int, bool, type, int]
 """The read time and type of a version, whether its end is meant, and its number."""
 
 READ_BATCH_SIZE = 2_000

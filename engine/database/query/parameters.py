@@ -69,7 +69,7 @@ def bind_parameters(declared: Sequence[QueryParameter], values: Mapping[str, Any
     return Refusal(Reason.INVALID, tuple(problems)) if problems else bound_values
 
 
-def apply_types(value: Value, types: object) -> "Value | ValueMismatch":
+def apply_types(value: Value, types: object) -> Value | ValueMismatch:
     """Return the value with the times that `types` names in place of their texts."""
     if value is None:
         return None

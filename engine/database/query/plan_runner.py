@@ -107,7 +107,7 @@ def _select_rows(batches: Iterator[Batch], rows: range) -> Iterator[Batch]:
             return
 
 
-def run_or_refuse(work: Callable[[], T]) -> T | Refusal:
+def run_or_refuse[T](work: Callable[[], T]) -> T | Refusal:
     """Return the result of `work`, or its refusal where the query is aborted or an expression fails."""
     try:
         return work()

@@ -1,7 +1,6 @@
 """Compute the rows of the procedures that `memql.functions.procedures` lists."""
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from typing import TypeAlias
 
 import numpy as np
 
@@ -22,7 +21,7 @@ from memql.syntax.printer import print_tree
 from memql.syntax.quoting import quote_member
 from memql.types.graph_values import Datum
 
-Row: TypeAlias = dict[str, Datum]
+Row = dict[str, Datum]
 
 _ALGORITHMS: Mapping[str, Callable[[Subgraph, Arguments], Mapping[str, Column]]] = {
     "path.shortest": find_shortest_path,

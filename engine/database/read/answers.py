@@ -8,7 +8,7 @@ of a typed node has shown. For the rows of its query, see engine/database/query/
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import Literal, NamedTuple, TypeAlias
+from typing import Literal, NamedTuple
 
 import numpy as np
 
@@ -30,7 +30,7 @@ from engine.model.state import ItemState, RelationState, create_item_state
 from engine.model.tracked_items import read_sort
 from memql.catalog.kinds import ANNOTATION_PROPERTY, ANSWER_KIND, ANSWERED_FROM, PINNED
 
-SourceChange: TypeAlias = Literal["corrected", "superseded", "forgotten"]
+type SourceChange = Literal["corrected", "superseded", "forgotten"]
 
 _BOOKKEEPING = frozenset(
     {"aliases", "category", "confidence", "importance", "metadata", "payload", "priority", "remind_at", "tags"}

@@ -7,7 +7,7 @@ The columns tell which records match; only the records of the requested page are
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
-from typing import Literal, TypeAlias
+from typing import Literal
 
 import numpy as np
 import orjson
@@ -49,7 +49,7 @@ from engine.model.record_format import RECORD_VERSION, Record, decode_record
 from engine.model.state import NEVER
 from memql.types.plain_nodes import PLAIN_KIND
 
-Action: TypeAlias = Literal[
+Action = Literal[
     "remembered", "linked", "corrected", "superseded", "forgotten", "erased", "declared", "state_updated",
     "loss_accepted",
 ]  # fmt: skip

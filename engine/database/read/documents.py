@@ -60,12 +60,12 @@ def list_documents(
     return _analyze_streams(view, "document entries", _select_streams(view, owner, removed, id_), list_entries)
 
 
-def analyze_documents(view: ReadView, name: str, analyze: Callable[[Iterator[ItemState]], T]) -> T:
+def analyze_documents[T](view: ReadView, name: str, analyze: Callable[[Iterator[ItemState]], T]) -> T:
     """Return what `analyze` makes of the streams of all visible documents. It is cached under a name."""
     return _analyze_streams(view, name, _select_streams(view, None, False, None), analyze)
 
 
-def _analyze_streams(view: ReadView, name: str, versions: Numbers, analyze: Callable[[Iterator[ItemState]], T]) -> T:
+def _analyze_streams[T](view: ReadView, name: str, versions: Numbers, analyze: Callable[[Iterator[ItemState]], T]) -> T:
     """Keep the result while the versions stay the same. Otherwise each page of a long list would read all of them."""
     if len(versions) <= _STREAMS_PER_READ:
         return analyze(_read_streams(view, versions))

@@ -8,7 +8,7 @@ import threading
 from array import array
 from collections.abc import Callable, Iterator, Sequence
 from functools import lru_cache
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 import numpy as np
 
@@ -29,7 +29,7 @@ _MAX_LOCK_SECONDS = 0.1
 _MAX_PARSED_NAMES = 4_096
 _NEVER = 2**62
 
-_Origin: TypeAlias = tuple[NameProperty, str, bool]
+type _Origin = tuple[NameProperty, str, bool]
 
 
 class NodeName(NamedTuple):

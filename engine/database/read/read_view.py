@@ -78,7 +78,7 @@ class ReadView:
     screening_cache: ScreeningCache
     node_names: NodeNames
     analysis_file: AnalysisFile
-    label_sentences: "Callable[[ReadView, ItemState], Sequence[tuple[str, Mapping[str, float]]]]"
+    label_sentences: Callable[[ReadView, ItemState], Sequence[tuple[str, Mapping[str, float]]]]
     """Returns the sentences of an item with their labels. The memory provides it, for a function of MemQL."""
     embedder: Embedder | None = None
     reader: Reader | None = None

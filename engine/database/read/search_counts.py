@@ -78,7 +78,7 @@ class _Table:
     rows: Numbers = field(default_factory=lambda: np.empty((4, 0), np.int64))
     codes: Mapping[str, int] = field(default_factory=dict)
 
-    def extend(self, counts: Iterable[tuple[int, str, int, int]]) -> "_Table":
+    def extend(self, counts: Iterable[tuple[int, str, int, int]]) -> _Table:
         """Return a new table that also has these counts."""
         codes = dict(self.codes)
         rows = [(quarter, codes.setdefault(name, len(codes)), total, empty) for quarter, name, total, empty in counts]

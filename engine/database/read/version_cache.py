@@ -9,7 +9,7 @@ import threading
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from operator import itemgetter
-from typing import Any, Generic, TypeAlias, TypeVar
+from typing import Any, TypeVar
 
 from cachetools import LRUCache
 
@@ -20,7 +20,7 @@ from engine.model.record_format import Record
 from engine.model.state import NEVER, ItemState, RelationState, create_item_state
 
 V = TypeVar("V", ItemState, RelationState)
-AnalysisKey: TypeAlias = int | str | tuple[object, ...]
+type AnalysisKey = int | str | tuple[object, ...]
 """A version, an owner, or what identifies a result for the versions of any owners, such as the edges of a graph."""
 
 _STATE_BYTES = 900
@@ -30,7 +30,7 @@ MAX_CACHED_EVENTS = 32
 """Events of a record whose items are cached when it is committed. An import would only replace what others read."""
 
 
-class VersionCache(Generic[V]):
+class VersionCache[V: (ItemState, RelationState)]:
     """Versions by number: by dense id for items, by row for relations. Thread-safe."""
 
     def __init__(self, columns: Columns, max_bytes: int) -> None:
@@ -84,7 +84,7 @@ class VersionCache(Generic[V]):
         return [
             version if has_ended or version.died == NEVER else replace(version, died=NEVER, retired_at=NEVER)
             for version, has_ended in zip(
-                map(loaded.get, numbers, versions) if loaded else versions, have_ended, strict=True
+                map(loaded.get, numbers, versions, strict=True) if loaded else versions, have_ended, strict=True
             )
             if version
         ]

@@ -46,18 +46,18 @@ class Chains(NamedTuple):
         return self.weights * self.rarities
 
     @classmethod
-    def start(cls, roots: Numbers) -> "Chains":
+    def start(cls, roots: Numbers) -> Chains:
         none = np.zeros(len(roots), np.int64)
         return cls(roots, none, roots, none, np.ones(len(roots)), np.ones(len(roots)))
 
     @classmethod
-    def join(cls, parts: Sequence["Chains"]) -> "Chains":
+    def join(cls, parts: Sequence[Chains]) -> Chains:
         return cls(*map(np.concatenate, zip(*parts, strict=True)))
 
-    def take(self, selection: Numbers | Mask) -> "Chains":
+    def take(self, selection: Numbers | Mask) -> Chains:
         return Chains(*(column[selection] for column in self))  # type: ignore[arg-type]
 
-    def extend(self, steps: RelationSteps) -> "Chains":
+    def extend(self, steps: RelationSteps) -> Chains:
         """Return the chains that these relations make one longer. `steps` has all that count at each item."""
         steps = steps.take(np.argsort(steps.origins, kind="stable"))
         indexes, places = find_sorted(steps.origins, self.ends)

@@ -9,7 +9,7 @@ import math
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from typing import Any, Literal, TypeAlias
+from typing import Any, Literal
 
 import numpy as np
 from numpy.typing import NDArray
@@ -32,9 +32,9 @@ ANSWER_LEAD = 0.01
 OWN_LEAD = 0.001
 """By how much an own hit scores higher than the shared one whose place it takes."""
 
-DenseIds: TypeAlias = NDArray[np.int64]
-Scores: TypeAlias = NDArray[np.float32]
-ScaledScores: TypeAlias = NDArray[np.float64]
+DenseIds = NDArray[np.int64]
+type Scores = NDArray[np.float32]
+type ScaledScores = NDArray[np.float64]
 
 
 @dataclass(frozen=True, slots=True)
@@ -154,32 +154,32 @@ class Ranking:
     ways: Mapping[int, Way] = field(default_factory=dict)
     """For the hits that the graph has led to, by their dense ids."""
 
-    def select_relevant(self, min_relevance: float | None) -> "Ranking":
+    def select_relevant(self, min_relevance: float | None) -> Ranking:
         """Return the ranking without the hits of lower relevance. None stands for the default: `MIN_RELEVANCE`, and for
         a search by embeddings also `MIN_BEST_RELEVANCE`."""
         return self.select(self.relevances >= (self.default_min_relevance if min_relevance is None else min_relevance))
 
-    def select(self, rows: NDArray[np.bool_]) -> "Ranking":
+    def select(self, rows: NDArray[np.bool_]) -> Ranking:
         """Return the ranking with these rows only."""
         return self if rows.all() else self._take(np.flatnonzero(rows))
 
     def find_totals_without(self, names: Collection[str]) -> ScaledScores:
         return self.totals - sum(part.share for part in self.parts if part.name in names)
 
-    def remove_parts(self, names: Collection[str]) -> "Ranking":
+    def remove_parts(self, names: Collection[str]) -> Ranking:
         """Return the ranking without the shares of these parts, in its new order."""
         if len(parts := tuple(part for part in self.parts if part.name not in names)) == len(self.parts):
             return self
         totals = self.find_totals_without(names)
         return replace(self, totals=totals, parts=parts)._take(np.argsort(-totals, kind="stable"))
 
-    def add_parts(self, parts: Sequence[ScorePart]) -> "Ranking":
+    def add_parts(self, parts: Sequence[ScorePart]) -> Ranking:
         """Return the ranking with the shares of these parts, in its new order."""
         totals = sum((part.share for part in parts), self.totals)
         ranking = replace(self, totals=totals, parts=(*self.parts, *parts))
         return ranking._take(np.argsort(-totals, kind="stable"))
 
-    def reserve_own_places(self, is_shared: NDArray[np.bool_]) -> "Ranking":
+    def reserve_own_places(self, is_shared: NDArray[np.bool_]) -> Ranking:
         """Return the ranking in which the n-th own hit precedes the n-th shared one, so that own hits have the first
         place and at least every second one. This holds for those that are relevant without any shared item."""
         is_relevant = self.relevances >= self.default_min_relevance
@@ -197,7 +197,7 @@ class Ranking:
         ranking = replace(self, totals=totals, parts=(*self.parts, create_part("own", 1.0, lead, lead)))
         return ranking._take(np.argsort(-totals, kind="stable"))
 
-    def include(self, dense_ids: DenseIds) -> "Ranking":
+    def include(self, dense_ids: DenseIds) -> Ranking:
         """Return the ranking with those of these versions at its end that it lacks. No signal scores them."""
         missing = np.setdiff1d(dense_ids, self.dense_ids)
         if not len(missing):
@@ -213,7 +213,7 @@ class Ranking:
         dense_ids = np.concatenate([self.dense_ids, missing])
         return replace(self, dense_ids=dense_ids, totals=pad(self.totals), relevances=pad(self.relevances), parts=parts)
 
-    def join(self, other: "Ranking") -> "Ranking":
+    def join(self, other: Ranking) -> Ranking:
         """Return this ranking followed by that of other items. Their totals can't be compared."""
         own_parts = {part.name: part for part in self.parts}
         other_parts = {part.name: part for part in other.parts}
@@ -236,7 +236,7 @@ class Ranking:
             ways={**self.ways, **other.ways},
         )
 
-    def _take(self, rows: DenseIds) -> "Ranking":
+    def _take(self, rows: DenseIds) -> Ranking:
         parts = tuple(
             replace(part, raw=part.raw[rows], normalized=part.normalized[rows], share=part.share[rows])
             for part in self.parts

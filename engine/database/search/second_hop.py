@@ -13,7 +13,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
@@ -40,7 +40,7 @@ _MAX_LOG_ODDS = 50
 _CEILING = 0.99
 """The share of its origin's odds that a target can reach."""
 
-Values: TypeAlias = NDArray[np.float64]
+Values = NDArray[np.float64]
 
 
 class Origins(NamedTuple):

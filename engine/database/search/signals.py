@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Literal, TypeAlias
+from typing import Literal
 
 import numpy as np
 from numpy.typing import NDArray
@@ -10,7 +10,7 @@ from numpy.typing import NDArray
 from engine.database.projections.columns.version_columns import Numbers
 from engine.database.search.graph_proximity import DEFAULT_MAX_DISTANCE
 
-Vector: TypeAlias = NDArray[np.float32]
+Vector = NDArray[np.float32]
 SIGNAL_NAMES: Mapping[str, str] = {
     "words": "text", "meaning": "vector", "meaning around": "vector_context", "stream": "stream", "graph": "graph",
     "speaker": "author", "said then": "time", "about then": "mentioned_time", "when": "any_time",

@@ -21,7 +21,7 @@ class PendingCommand:
     """The result if the group becomes durable."""
     result: Receipt | Refusal | None = None
     error: Exception | None = None
-    future: "asyncio.Future[Receipt | Refusal] | None" = None
+    future: asyncio.Future[Receipt | Refusal] | None = None
     """Set for async callers. The thread that commits the group resolves it."""
 
     @property

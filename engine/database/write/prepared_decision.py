@@ -41,7 +41,7 @@ class ReadSet:
     names: set[str] = field(default_factory=set)
     is_complete: bool = True
 
-    def is_changed_by(self, writes: "WriteSet") -> bool:
+    def is_changed_by(self, writes: WriteSet) -> bool:
         return writes.changes_all or not (
             self.items.isdisjoint(writes.items)
             and self.relation_ends.isdisjoint(writes.relation_ends)

@@ -5,7 +5,6 @@ before, so that an erasure finds all of them.
 """
 
 from collections.abc import Callable, Iterator
-from typing import TypeAlias
 
 from engine.database.journal.journal import require_intact
 from engine.database.projections.columns.version_columns import Columns
@@ -22,7 +21,7 @@ VECTOR_POSITION = "vector_position"
 _MAX_CACHED_RECORDS = 64
 """Records whose vectors are cached."""
 
-RecordReader: TypeAlias = Callable[[int], Record]
+type RecordReader = Callable[[int], Record]
 """Returns the record at a position."""
 
 

@@ -8,7 +8,6 @@ A mutation that writes as the staff is the exception: it must not give one seat 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence, Set
 from itertools import islice
-from typing import TypeAlias
 
 import numpy as np
 
@@ -37,7 +36,7 @@ _ROWS_PER_READ = 2_000
 _EXAMPLES_PER_FIELD = 3
 _ADMINISTRATOR = Principal("", admin=True)
 
-_End: TypeAlias = tuple[str, str, int]
+type _End = tuple[str, str, int]
 """The type of a relation, `source` or `target`, and the root of that node."""
 
 

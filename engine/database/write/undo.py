@@ -8,7 +8,6 @@ The sections of a document end as they do with a new version: what was derived f
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from contextlib import suppress
 from dataclasses import dataclass, replace
-from typing import TypeAlias
 
 import numpy as np
 import orjson
@@ -53,9 +52,9 @@ from memql.catalog.type_constraints import NO_TYPES
 from memql.errors import Problem, Reason, Refusal, conflict, forbidden, invalid, not_found, unavailable
 from memql.types.plain_nodes import PLAIN_KIND
 
-VersionState: TypeAlias = ItemState | RelationState
-_ChangeEvent: TypeAlias = ItemRecorded | ItemRetired | RelationRecorded | RelationRetired
-_Removal: TypeAlias = ItemErased | VersionsErased | RelationsErased | LossAccepted
+type VersionState = ItemState | RelationState
+_ChangeEvent = ItemRecorded | ItemRetired | RelationRecorded | RelationRetired
+_Removal = ItemErased | VersionsErased | RelationsErased | LossAccepted
 
 _COMPUTED_RELATIONS = ("FOLLOWS", "SIMILAR_TO", "RETRIEVED_WITH")
 """Relations that consolidation computes. They don't keep an item from being undone."""

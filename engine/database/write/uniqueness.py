@@ -9,7 +9,6 @@ with all nodes, and only the staff writes one.
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence, Set
 from functools import lru_cache
-from typing import TypeAlias
 
 import numpy as np
 
@@ -33,7 +32,7 @@ from memql.types.field_values import to_comparable
 from memql.types.graph_values import Node, entity_property
 from memql.types.plain_nodes import ACCESS_PROPERTIES, PLAIN_KIND
 
-Key: TypeAlias = tuple[object, ...]
+Key = tuple[object, ...]
 _ROWS_PER_READ = 2_000
 _DUPLICATE_HINT = "choose another value, or change that node: with an upsert in GraphQL, or a MERGE by the key alone"
 """The same refusal reaches callers of MemQL, of the typed API and of tools."""

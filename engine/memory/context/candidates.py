@@ -6,7 +6,6 @@ A context scores hundreds of sentences, so each signal is an array with an entry
 import math
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import TypeAlias
 
 import numpy as np
 from numpy.typing import NDArray
@@ -39,7 +38,7 @@ _MIN_RELEVANCE = 0.2
 _CLEAR_SIGNAL = 0.4
 _OWN_LIFE = (Act.ABOUT, Act.EVENT, Act.CHANGE, Act.INSTRUCTION)
 
-_Values: TypeAlias = NDArray[np.float64]
+type _Values = NDArray[np.float64]
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,7 +88,7 @@ def sort_candidates(candidates: Iterable[Candidate]) -> list[Candidate]:
 
 
 def _score_messages(
-    corpus: Corpus, request: Request, hits: "Hits", sentences: Sequence[Sentence], cosines: _Values, has_match: bool
+    corpus: Corpus, request: Request, hits: Hits, sentences: Sequence[Sentence], cosines: _Values, has_match: bool
 ) -> Iterator[Candidate]:
     needs, shares, rows = _read_needs(request), corpus.words.word_shares, hits.find_rows(sentences)
     terms = frozenset(shares)
@@ -123,7 +122,9 @@ def _score_messages(
     table = np.column_stack(list(signals.values()))
     scores = (table * [SENTENCE_WEIGHTS[name] for name in signals]).sum(axis=1)
     named = (dict(zip(signals, values, strict=True)) for values in table.tolist())
-    yield from map(Candidate, sentences, scores.tolist(), is_relevant.tolist(), named, is_between_people.tolist())
+    yield from map(
+        Candidate, sentences, scores.tolist(), is_relevant.tolist(), named, is_between_people.tolist(), strict=True
+    )
 
 
 def count_hits(request: Request) -> int:

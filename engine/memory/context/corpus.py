@@ -36,13 +36,13 @@ class Corpus:
         self._vectors: dict[Sentence, Vector] = {}
         self._neighbours: dict[int, tuple[int, int]] = {}
 
-    def with_mask(self, keep: Mask) -> "Corpus":
+    def with_mask(self, keep: Mask) -> Corpus:
         """Return a corpus of other items that shares the messages of this one."""
         corpus = copy(self)
         corpus.keep, corpus._neighbours = self.view.scope.columns.remove_erased(keep), {}
         return corpus
 
-    def with_query(self, query: PassageQuery) -> "Corpus":
+    def with_query(self, query: PassageQuery) -> Corpus:
         """Return a corpus of the same items and messages for another query of the same model."""
         corpus = copy(self)
         corpus.query = query

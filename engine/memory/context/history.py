@@ -35,7 +35,7 @@ class Histories:
         self._corpus, self._labels, self._hits = corpus, labels, hits
         self._histories: dict[str, History] = {}
 
-    def read(self, owner: str) -> "History":
+    def read(self, owner: str) -> History:
         if owner not in self._histories:
             corpus = self._corpus
             dense_ids = corpus.select_memories(corpus.view.scope.list_versions(corpus.keep), owner)

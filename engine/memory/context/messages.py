@@ -103,7 +103,7 @@ class Message(AnnotatedText):
         """The `vector_state` of the reader that has labelled it."""
 
     @cached_property
-    def sentences(self) -> "list[Sentence]":
+    def sentences(self) -> list[Sentence]:
         return [Sentence(self, number, *part) for number, part in enumerate(self._split())]
 
     @property
@@ -134,7 +134,7 @@ class Message(AnnotatedText):
             vars(each).update(zip(_STORED_FLAGS, map(bool, flags), strict=False))
             self.sentences.append(each)
 
-    def select(self, span: Span) -> "list[Sentence]":
+    def select(self, span: Span) -> list[Sentence]:
         """Return the sentences that overlap a span of the item's text."""
         start, end = span[0] - self.offset, span[1] - self.offset
         return [sentence for sentence in self.sentences[self.find_sentence(start) :] if sentence.start < end]

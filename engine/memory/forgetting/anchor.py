@@ -1,7 +1,6 @@
 """Find the sentences of a person that are about the same as one of theirs."""
 
 from collections.abc import Iterator, Mapping, Sequence
-from typing import TypeAlias
 
 from engine.memory.forgetting.chat import (
     MAX_COMPARED,
@@ -25,7 +24,7 @@ from engine.text.annotated_text import AnnotatedSentence
 from engine.text.english import pleas as words
 from engine.text.labels.labels import MIN_PROBABILITY, Act, Ask
 
-Place: TypeAlias = tuple[ChatMessage, AnnotatedSentence]
+Place = tuple[ChatMessage, AnnotatedSentence]
 
 _RELATED, _NEAR = 0.5, 0.3
 """The probabilities from which a sentence is part of the matter, and from which that is proposed."""

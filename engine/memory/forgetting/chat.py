@@ -6,7 +6,7 @@ from enum import Enum, auto
 from functools import cache, cached_property
 from heapq import nlargest
 from itertools import pairwise, takewhile
-from typing import Protocol, TypeAlias
+from typing import Protocol
 
 import numpy as np
 
@@ -58,8 +58,8 @@ class ChatMessage:
         return [each for each in self.text.sentences if any(start <= each.start < end for start, end in spans)]
 
 
-Sentences: TypeAlias = Mapping[ChatMessage, Sequence[AnnotatedSentence]]
-Chat: TypeAlias = Sequence[ChatMessage]
+type Sentences = Mapping[ChatMessage, Sequence[AnnotatedSentence]]
+type Chat = Sequence[ChatMessage]
 """Adjacent messages of one conversation in their order, also those that were forgotten."""
 
 

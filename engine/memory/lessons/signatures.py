@@ -26,7 +26,7 @@ class Signature:
     names: frozenset[str]
     program: str | None
 
-    def compare(self, other: "Signature") -> float:
+    def compare(self, other: Signature) -> float:
         """Return 1 for the same error, less for a similar one, and 0 for another."""
         if self.program or other.program:
             return float(self.program == other.program)

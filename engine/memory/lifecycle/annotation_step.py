@@ -52,7 +52,7 @@ class _Conversation:
         opening = "" if is_others else self.surroundings.opening
         return replace(self.surroundings, opening=opening, role_play=role_play, author=author)
 
-    def add(self, event: ItemState, annotation: Annotation | None) -> "_Conversation":
+    def add(self, event: ItemState, annotation: Annotation | None) -> _Conversation:
         text, is_by_person, before = _read_context(event), is_from_person(event), self.surroundings
         role_play = annotation.role_play if annotation else before.role_play
         is_opening = is_by_person and not before.opening

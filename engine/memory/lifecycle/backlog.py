@@ -48,7 +48,7 @@ class Backlog:
     position: int = 0
     deferred: Numbers = field(default_factory=lambda: np.empty(0, np.int64))
 
-    def extend(self, columns: Columns, new_events: Numbers, position: int) -> "Backlog":
+    def extend(self, columns: Columns, new_events: Numbers, position: int) -> Backlog:
         """Return the backlog at a later position. An event follows the deferred ones of its stream."""
         deferred = self.deferred
         if len(deferred) and len(new_events):
@@ -59,14 +59,14 @@ class Backlog:
         events = np.concatenate([self.events, new_events]) if len(new_events) else self.events
         return Backlog(events, position, deferred)
 
-    def defer(self, columns: Columns, is_deferred: Mask) -> "Backlog":
+    def defer(self, columns: Columns, is_deferred: Mask) -> Backlog:
         """Return the backlog in which the streams of the marked `events` are deferred."""
         streams = columns.column("stream")[self.events]
         is_moved = np.isin(streams, streams[is_deferred])
         deferred = np.sort(np.concatenate([self.deferred, self.events[is_moved]]), kind="stable")
         return Backlog(self.events[~is_moved], self.position, deferred)
 
-    def without(self, dense_ids: Sequence[int]) -> "Backlog":
+    def without(self, dense_ids: Sequence[int]) -> Backlog:
         """Return the backlog without these events, which it has in this order."""
         if np.array_equal(self.events[: len(dense_ids)], dense_ids):
             return replace(self, events=self.events[len(dense_ids) :])
@@ -75,7 +75,7 @@ class Backlog:
         events, deferred = (each[~np.isin(each, dense_ids)] for each in (self.events, self.deferred))
         return Backlog(events, self.position, deferred)
 
-    def only_deferred(self) -> "Backlog":
+    def only_deferred(self) -> Backlog:
         """Return a backlog whose `events` are the deferred ones."""
         return Backlog(self.deferred, self.position)
 

@@ -91,7 +91,7 @@ class _EmbeddedEvents:
     passage_events: NDArray[np.intp]
 
     @classmethod
-    def create(cls, pending: Sequence[PendingEvent], width: int) -> "_EmbeddedEvents":
+    def create(cls, pending: Sequence[PendingEvent], width: int) -> _EmbeddedEvents:
         passages = [
             _unit_vectors(_read_passages(event.embedding).reshape(-1, width))
             if event.embedding

@@ -19,7 +19,7 @@ _MAX_STORE_WAIT_MS = 500
 _EVENTS_PER_READ = 8
 
 
-def read_when_ready(tenant: TenantInterface, stores: Sequence[Store], read: Callable[[ReadView], T]) -> InTurns[T]:
+def read_when_ready[T](tenant: TenantInterface, stores: Sequence[Store], read: Callable[[ReadView], T]) -> InTurns[T]:
     """Return what `read` does with a view of all valid times, in which the stores have all records so far.
 
     A store applies no records while it opens or writes its files, which can take seconds. That is no failure, and to

@@ -8,7 +8,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import pairwise
-from typing import Literal, NamedTuple, TypeAlias, get_args
+from typing import Literal, NamedTuple, get_args
 
 import numpy as np
 
@@ -32,7 +32,7 @@ from memql.catalog.kinds import FINISHED_STATUSES, PINNED, POSSIBLY_OUTDATED_BY
 from memql.text.cleaning import clean_message
 from memql.types.values import FOREVER
 
-Action: TypeAlias = Literal["added", "pinned", "changed", "ended", "finished", "forgotten"]
+Action = Literal["added", "pinned", "changed", "ended", "finished", "forgotten"]
 
 TEXT_CHARACTERS = 200
 _TAGS = {"procedure": Act.INSTRUCTION, "decision": Act.DECISION, "preference": Act.TASTE}

@@ -98,7 +98,7 @@ class ApiReader(ABC):
     def _decode(self, attachment: Attachment) -> bytes:
         try:
             return base64.b64decode(attachment.data.encode() + b"==", altchars=b"-_")
-        except (binascii.Error, UnicodeError):
+        except binascii.Error, UnicodeError:
             return b""
 
     def _find_format(self, content: bytes) -> str | None:

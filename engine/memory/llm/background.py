@@ -102,7 +102,7 @@ class Background:
     def amounts_by_id(self) -> Mapping[str, KnownAmount]:
         return {f"a{number}": amount for number, amount in enumerate(self.known_amounts, 1)}
 
-    def with_results(self, facts: Sequence[ModelFact], findings: Findings) -> "Background":
+    def with_results(self, facts: Sequence[ModelFact], findings: Findings) -> Background:
         """Return this background with the last results of earlier calls, which aren't recorded yet."""
         new_facts = [KnownFact(each, each.text or each.object, each.predicate, each.qualifier) for each in facts]
         new_work = [

@@ -23,11 +23,11 @@ class Dialect(NamedTuple):
     limit_name: str = "max_tokens"
 
     @property
-    def plain(self) -> "Dialect":
+    def plain(self) -> Dialect:
         """This dialect with nothing but the limit."""
         return Dialect(frozenset(), self.limit_name)
 
-    def avoid(self, parameter: str) -> "Dialect":
+    def avoid(self, parameter: str) -> Dialect:
         """Return this dialect without a parameter. The limit is never left out, but gets its other name."""
         if parameter != self.limit_name:
             return Dialect(self.parameters - {parameter}, self.limit_name)

@@ -1,14 +1,14 @@
 """What a language model finds in events, after its reply was checked: passages, facts, verdicts and entries."""
 
 from dataclasses import dataclass, field
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from engine.memory.tracking.readings import AmountEntry, Place, PlanEntry
 from engine.model.commands import Link, Time
 from engine.text.annotation import Attribution
 from engine.text.fact_extractor import ExtractedFact, Extraction
 
-VerdictKind: TypeAlias = Literal["same_as", "replaces", "ends"]
+VerdictKind = Literal["same_as", "replaces", "ends"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,8 +71,8 @@ class Work:
     assignee: str | None = None
     due_at: str | None = None
     status: str | None = None
-    goal: "str | Work | None" = None
-    changes: "str | Work | None" = None
+    goal: str | Work | None = None
+    changes: str | Work | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -100,7 +100,7 @@ class FoundAmount:
     """An entry with the amount that it corrects or refunds, which is tracked already or was found before."""
 
     entry: AmountEntry
-    changes: "Place | FoundAmount | None"
+    changes: Place | FoundAmount | None
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -108,7 +108,7 @@ class FoundPlan:
     """An entry with the plan that it `changes`, which is tracked already or was found before."""
 
     entry: PlanEntry
-    changes: "Place | FoundPlan | None"
+    changes: Place | FoundPlan | None
     note: str = ""
 
 
@@ -137,7 +137,7 @@ class Findings:
     shown_facts: set[str] = field(default_factory=set)
     """The ids of the known facts that the model had before it."""
 
-    def extend(self, other: "Findings") -> None:
+    def extend(self, other: Findings) -> None:
         self.doubtful_facts += other.doubtful_facts
         self.fact_verdicts += other.fact_verdicts
         self.entity_verdicts += other.entity_verdicts

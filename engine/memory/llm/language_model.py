@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import Any, Generic, Literal, TypeVar
+from typing import Any, Literal, TypeVar
 
 import orjson
 import structlog
@@ -80,7 +80,7 @@ class Reply(BaseModel):
 
 
 @dataclass(frozen=True, slots=True)
-class Prompt(Generic[R]):
+class Prompt[R: BaseModel]:
     """What a call asks for: a reply of the type `reply`, which `schema` describes as a JSON schema. `data` is JSON.
     `can_be_split`: the caller can ask for it in parts, so it is not sent again after a timeout."""
 
@@ -91,7 +91,9 @@ class Prompt(Generic[R]):
     can_be_split: bool = False
 
 
-def write_prompt(instructions: str, data: object, reply: type[R], schema: Mapping[str, Any] | None = None) -> Prompt[R]:
+def write_prompt[R: BaseModel](
+    instructions: str, data: object, reply: type[R], schema: Mapping[str, Any] | None = None
+) -> Prompt[R]:
     """Return the prompt for some data. The schema is by default that of the reply's type."""
     return Prompt(instructions, orjson.dumps(data).decode(), reply, schema or reply.model_json_schema())
 
@@ -337,7 +339,7 @@ def parse_completion(body: bytes, estimate: ModelUsage, names: ApiNames = _NAMES
         text = "" if is_refused else choice["message"]["content"] or ""
         if isinstance(text, list):  # Mistral's reasoning models send their thoughts as parts of another type.
             text = "".join(part["text"] for part in text if part["type"] == "text")
-    except (orjson.JSONDecodeError, LookupError, TypeError, AttributeError):
+    except orjson.JSONDecodeError, LookupError, TypeError, AttributeError:
         text = None
     if not isinstance(text, str):
         what = f"the response of the {names.title} has no text"
@@ -355,7 +357,7 @@ def parse_completion(body: bytes, estimate: ModelUsage, names: ApiNames = _NAMES
     return _Completion(text, "content_filter" if is_refused else str(choice.get("finish_reason")), usage)
 
 
-def _parse_reply(completion: _Completion, reply: type[R]) -> R | Failure:
+def _parse_reply[R: BaseModel](completion: _Completion, reply: type[R]) -> R | Failure:
     """Return the reply in a text. Some models write their thoughts before it, or put it into a code block."""
     if completion.finish_reason == "content_filter":
         return _FLAGGED

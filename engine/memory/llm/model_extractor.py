@@ -91,7 +91,7 @@ class ModelFactExtractor:
         """Abandon all calls, so that a server that stops doesn't wait for them, and refuse further ones."""
         self.model.close()
 
-    def limit_calls(self, max_calls: int) -> "ModelFactExtractor":
+    def limit_calls(self, max_calls: int) -> ModelFactExtractor:
         """Return this extractor, with the same model and cache, for a run that may call it at most this often."""
         limited_extractor = copy(self)
         limited_extractor._budget = RunBudget(max_calls, self._budget)
@@ -106,7 +106,7 @@ class ModelFactExtractor:
         has_instructions = self._background.instructions or background.instructions
         return self.model.options.read_all or bool(has_instructions or background.kinds)
 
-    def with_background(self, background: Background) -> "ModelFactExtractor":
+    def with_background(self, background: Background) -> ModelFactExtractor:
         """Return this extractor, with the same model, cache and limits, for events of which more is known. The
         instructions of `background` follow those that it has."""
         informed_extractor = copy(self)

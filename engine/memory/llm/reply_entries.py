@@ -135,7 +135,7 @@ class _UnfoundedError(Exception):
     """An entry has a name or a number that isn't in its message."""
 
 
-def _select(
+def _select[Entry](
     entries: Sequence[tuple[str | None, Entry | None]], event: str, *, is_read: bool
 ) -> tuple[Entry, ...] | None:
     """Return the entries of an event. If it has none, return None unless the model has read it and meant that."""

@@ -14,7 +14,7 @@ class UsageBudget:
     """The usage in a period, which is a `segment` of events or a `day`, and its limits. Usage also counts in the
     `parent`. Safe to use from any thread."""
 
-    def __init__(self, period: str, max_calls: int, max_tokens: int, parent: "UsageBudget | None" = None) -> None:
+    def __init__(self, period: str, max_calls: int, max_tokens: int, parent: UsageBudget | None = None) -> None:
         self._period, self._max_calls, self._max_tokens, self._parent = period, max_calls, max_tokens, parent
         self._lock = threading.Lock()
         self._reserved_calls = self._reserved_tokens = 0

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from enum import Enum, IntEnum
 from threading import Lock
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from cachetools import LRUCache, cached
 
@@ -24,7 +24,7 @@ from engine.text.labels.labels import Act
 from memql.catalog.kinds import MODEL_LABELS, PINNED
 from memql.types.values import Value
 
-Claim: TypeAlias = Mapping[str, Value]
+Claim = Mapping[str, Value]
 """The properties of a fact."""
 
 

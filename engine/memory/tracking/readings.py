@@ -2,11 +2,11 @@
 What an earlier release has tracked takes the same form."""
 
 from datetime import date, time
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from pydantic import BaseModel, ConfigDict
 
-Place: TypeAlias = tuple[str, int]
+Place = tuple[str, int]
 """The id of a memory, and the character at which a task or goal begins in it."""
 
 

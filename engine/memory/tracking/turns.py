@@ -4,7 +4,6 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from functools import cached_property
-from typing import TypeAlias
 
 import numpy as np
 from numpy.typing import NDArray
@@ -17,7 +16,7 @@ from engine.text.labels.classifier import Classifier, Vector, load_word_classifi
 from engine.text.labels.labels import Labels
 from engine.text.languages.detection import find_language
 
-Vectors: TypeAlias = NDArray[np.float32]
+type Vectors = NDArray[np.float32]
 
 MAX_MESSAGE_LENGTH = 5_000
 """A longer message is a document, and its figures are not its sender's."""
@@ -38,10 +37,10 @@ class Turn:
     sequence: int
     conversation: int
     is_by_person: bool
-    read_previous: "Callable[[], Turn | None]" = field(repr=False)
+    read_previous: Callable[[], Turn | None] = field(repr=False)
     read_vectors: Callable[[], Vectors] = field(repr=False)
     reading: Reading = field(default_factory=Reading)
-    read_reply: "Callable[[], Turn | None]" = field(default=lambda: None, repr=False)
+    read_reply: Callable[[], Turn | None] = field(default=lambda: None, repr=False)
     """Return the next message if it is the assistant's. It may not have come yet, so don't keep the result."""
     rank: int = 0
     """Orders messages of the same time before `sequence` does. An edit has that of the message which it replaces."""
@@ -54,7 +53,7 @@ class Turn:
         return (self.annotation and self.annotation.find(sentence.start)) or sentence.annotation
 
     @cached_property
-    def previous(self) -> "Turn | None":
+    def previous(self) -> Turn | None:
         return self.read_previous()
 
     @cached_property
@@ -87,7 +86,7 @@ class Turn:
     def order(self) -> tuple[datetime, int, int]:
         return self.time, self.rank, self.sequence
 
-    def iterate_earlier(self, steps: int) -> "Iterator[Turn]":
+    def iterate_earlier(self, steps: int) -> Iterator[Turn]:
         """Iterate backwards over the messages before this one, whoever wrote them."""
         turn = self
         for _ in range(steps):
@@ -95,7 +94,7 @@ class Turn:
                 return
             yield (turn := turn.previous)
 
-    def cite(self, sentence: AnnotatedSentence) -> "Source":
+    def cite(self, sentence: AnnotatedSentence) -> Source:
         return Source(self, sentence.start, sentence.end)
 
 

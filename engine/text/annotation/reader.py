@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import groupby
 from pathlib import Path
-from typing import Protocol, TypeAlias
+from typing import Protocol
 
 import numpy as np
 import structlog
@@ -75,7 +75,7 @@ class Encoder(Protocol):
         ...
 
 
-LoadEncoder: TypeAlias = Callable[[Mapping[str, NDArray[np.float32]], str], Encoder | Refusal]
+type LoadEncoder = Callable[[Mapping[str, NDArray[np.float32]], str], Encoder | Refusal]
 """It takes the arrays of the reader's file, and the digest of that."""
 
 

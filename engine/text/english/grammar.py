@@ -1,7 +1,7 @@
 """Pronouns, determiners, the forms of words, and the ends of clauses."""
 
 import re
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from memql.text.lazy_pattern import compile_lazily
 
@@ -11,7 +11,7 @@ FIRST_PERSON = compile_lazily(r"(?i)\b(?:i|im|ive|we|me|my|our)\b")
 PRONOUN_I = compile_lazily(r"(?<![^\W_])I(?![^\W_])", re.IGNORECASE)
 HE_OR_SHE = compile_lazily(r"\b(?:he|she)\b", re.IGNORECASE)
 SECOND_PERSON = compile_lazily(r"\byour?\b", re.IGNORECASE)
-Pronoun: TypeAlias = Literal["he", "she"]
+type Pronoun = Literal["he", "she"]
 PRONOUN_FORMS: dict[str, Pronoun] = {
     "he": "he", "him": "he", "his": "he", "himself": "he",
     "she": "she", "her": "she", "hers": "she", "herself": "she",

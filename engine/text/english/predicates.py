@@ -11,7 +11,7 @@ two rows. "Leave" ends a job, if the one who leaves is known to have it.
 
 import re
 from dataclasses import dataclass
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from engine.text.english import read_table
 from memql.catalog.predicates import PARTNER_ROLES, PREDICATES, Predicate
@@ -21,7 +21,7 @@ ROLES: dict[str, str] = read_table("words")["roles"] | {"partner": " ".join(PART
 """What a person can be to another, by predicate."""
 ROLE_PREDICATES = {role: predicate for predicate, roles in ROLES.items() for role in roles.split()}
 
-ObjectKind: TypeAlias = Literal[
+type ObjectKind = Literal[
     "thing", "noun", "name", "place", "person", "language", "street", "employer", "job", "action", "trait",
     "possession", "own", "none", "end",
 ]  # fmt: skip
@@ -134,7 +134,7 @@ PHRASES = (
     PredicatePhrases("switches_to", ("switch to", "switch over to", "migrate to")),
 )  # fmt: skip
 
-_RowsByWords: TypeAlias = dict[tuple[frozenset[str], ...], list[PredicatePhrases]]
+type _RowsByWords = dict[tuple[frozenset[str], ...], list[PredicatePhrases]]
 
 
 def _index_phrases() -> dict[str, _RowsByWords]:

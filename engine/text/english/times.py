@@ -5,7 +5,7 @@ To teach the parser a phrase, add a pattern to `PHRASES_BY_KIND`, and its meanin
 
 import re
 from collections.abc import Mapping
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from engine.text.english import read_words
 from memql.text.lazy_pattern import compile_lazily
@@ -122,7 +122,7 @@ PREPOSITIONS = {
 }  # fmt: skip
 """The prepositions that belong to a phrase of each kind."""
 OTHER_PREPOSITIONS = _DATED | {"of", "in", "during", "over"}
-Relation: TypeAlias = Literal["during", "from", "until", "by", "before", "after"]
+Relation = Literal["during", "from", "until", "by", "before", "after"]
 """How something relates to a time. `from` and `until` are the start and the end of something that lasts, `by` is a
 deadline."""
 RELATIONS: dict[str, Relation] = {

@@ -6,13 +6,13 @@ This isn't a grammar of English. It reads the simple clauses in which people tel
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from engine.text.english import read_words
 from engine.text.english.grammar import AUXILIARIES, CONTRACTION
 from engine.text.facts.vocabulary import Inflection, inflect
 
-Tense: TypeAlias = Literal["past", "present", "future"]
+type Tense = Literal["past", "present", "future"]
 
 _TOKEN = re.compile(
     r"`[^`\n]*`|\"[^\"\n]*\"|“[^”\n]*”|https?://\S+|[\w.+-]+@[\w-]+(?:\.[\w-]+)+"

@@ -76,7 +76,7 @@ class Antecedents:
     he: str | None = None
     she: str | None = None
 
-    def after_subject(self, name: str, role: str) -> "Antecedents":
+    def after_subject(self, name: str, role: str) -> Antecedents:
         """Return the antecedents after a clause about a person, who may have a role or a title."""
         if role in _HE_ROLES:
             return Antecedents(name, None if self.she == name else self.she)
@@ -84,7 +84,7 @@ class Antecedents:
             return Antecedents(None if self.he == name else self.he, name)
         return Antecedents(name, name)
 
-    def after_word(self, words: Sequence[Word], index: int) -> "Antecedents":
+    def after_word(self, words: Sequence[Word], index: int) -> Antecedents:
         """Return the antecedents after a word of a text. Another person makes it unclear who is meant, and "his" tells
         that the last person is a man."""
         word, previous = words[index], words[index - 1].lower if index else ""
@@ -96,11 +96,11 @@ class Antecedents:
             return self.after_stranger(word.lower)
         return NOBODY if word.is_capitalized and previous in _BEFORE_PERSON else self
 
-    def after_stranger(self, role: str) -> "Antecedents":
+    def after_stranger(self, role: str) -> Antecedents:
         """Return the antecedents after somebody without a name, such as "a friend"."""
         return Antecedents(self.he if role in _SHE_ROLES else None, self.she if role in _HE_ROLES else None)
 
-    def without(self, *names: str | None) -> "Antecedents":
+    def without(self, *names: str | None) -> Antecedents:
         """Return the antecedents with nobody in place of these people."""
         return Antecedents(None if self.he in names else self.he, None if self.she in names else self.she)
 

@@ -1,7 +1,7 @@
 """Words that the patterns of facts need: occupations, traits, and the inflections of verbs."""
 
 import re
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from engine.text.english import read_words
 from engine.text.english.grammar import IRREGULAR_VERBS
@@ -65,7 +65,7 @@ def is_place(phrase: str) -> bool:
 
 INSTRUCTIONS = read_words("words.people.instructions")
 
-Inflection: TypeAlias = Literal["base", "third person", "past", "participle", "progressive"]
+type Inflection = Literal["base", "third person", "past", "participle", "progressive"]
 
 
 def inflect(verb: str) -> list[tuple[str, Inflection]]:

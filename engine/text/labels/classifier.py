@@ -38,7 +38,7 @@ class Weights:
     biases: Vector
 
     @classmethod
-    def read(cls, path: Path) -> "Weights":
+    def read(cls, path: Path) -> Weights:
         with np.load(path) as arrays:
             return cls(**arrays)
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Mapping
 from enum import StrEnum, auto
-from typing import Any, TypeAlias, TypeVar, cast
+from typing import Any, TypeVar, cast
 
 import numpy as np
 from numpy.typing import NDArray
@@ -83,18 +83,18 @@ PINNABLE_LABELS = Act.HEALTH, Act.INSTRUCTION, Act.ABOUT, Act.TASTE, Act.DECISIO
 CONTENT_LABELS = *PINNABLE_LABELS, Act.CHANGE, *TASKS, Act.AMOUNT, Act.EVENT
 """The labels that a tenant can ignore or withhold. The others steer a conversation, and tell nothing to keep."""
 
-Label: TypeAlias = Act | Subject | Ask | Style
+Label = Act | Subject | Ask | Style
 LABELS: tuple[Label, ...] = (*Act, *Subject, *Ask, *Style)
 """In the order of the classifier's outputs."""
 COLUMNS: Mapping[Label, int] = {label: column for column, label in enumerate(LABELS)}
 SUBJECT_COLUMNS = slice(len(Act), len(Act) + len(Subject))
 
-Probabilities: TypeAlias = NDArray[np.float32]
+type Probabilities = NDArray[np.float32]
 P = TypeVar("P", bound=float | NDArray[np.floating])
 L = TypeVar("L", bound=Label)
 
 
-def to_signal(probability: P) -> P:
+def to_signal[P: float | NDArray[np.floating]](probability: P) -> P:
     """Return what a probability counts in a score, from 0 to 1. One of 0.2 already sets a sentence apart from most, so
     it counts by its root; the least ones, which any sentence has, don't count."""
     signal: Any = (probability**0.5 - _NO_SIGNAL) / (1 - _NO_SIGNAL)
@@ -129,11 +129,11 @@ class Labels:
         """The probabilities of the subjects, in their order."""
         return self.probabilities[SUBJECT_COLUMNS]
 
-    def match_subjects(self, other: "Labels") -> float:
+    def match_subjects(self, other: Labels) -> float:
         """Return the probability that both sentences have a subject in common, roughly."""
         return min(float(self.subjects @ other.subjects), 1)
 
-    def shares_subject(self, other: "Labels") -> bool:
+    def shares_subject(self, other: Labels) -> bool:
         return self.match_subjects(other) >= MIN_PROBABILITY**2
 
     def select(self, labels: Iterable[L]) -> dict[L, float]:

@@ -3,7 +3,7 @@
 import math
 import re
 from collections.abc import Callable, Iterator
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from engine.text.analyzer import STOP_WORDS
 from engine.text.english import read_words
@@ -13,7 +13,7 @@ from engine.text.names.places import NamingText, Place, Spelling
 from engine.text.names.usage import count_phrase, hash_phrase, is_frequent, is_listed, is_rare, measure_frequency
 from engine.text.names.words import create_key, split_words
 
-Dictionary: TypeAlias = Callable[[str], bool]
+type Dictionary = Callable[[str], bool]
 """Returns whether a word in lower case is in a dictionary. That also has some names, such as "paris"."""
 
 CUE_COUNT = 2**15

@@ -6,7 +6,7 @@ mistyped is also tried as each word of a name that is one edit away.
 
 from array import array
 from collections.abc import Iterator, Sequence
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from engine.text.analyzer import STOP_WORDS
 from engine.text.names.forms import Form, Name
@@ -17,7 +17,7 @@ from engine.text.names.words import create_word_key
 _MIN_TYPO_LETTERS = 5
 _MAX_EDGE_LETTERS = 4
 
-_Postings: TypeAlias = "dict[int, int | array[int] | None]"
+type _Postings = "dict[int, int | array[int] | None]"
 """The numbers of names by the hash of a key. Most keys have one name, for which an array would be a waste."""
 
 

@@ -123,7 +123,7 @@ class NamingText:
 
 def _compare_words(words: Sequence[Word], expected: Sequence[Word]) -> Spelling | None:
     if [word.key for word in words] == [word.key for word in expected]:
-        spelling = max(map(_compare_word, words, expected))
+        spelling = max(map(_compare_word, words, expected, strict=True))
         is_other_word = len(words) == 1 and (spelling is Spelling.TYPO or words[0].key.isdigit())
         return None if is_other_word and spelling is not Spelling.SAME else spelling
     if _list_numbers(words) != _list_numbers(expected):

@@ -49,7 +49,7 @@ def hash_phrase(phrase: str) -> int:
 
 
 @cache
-def _load_counts() -> tuple["array[int]", "array[int]"]:
+def _load_counts() -> tuple[array[int], array[int]]:
     with np.load(WEIGHTS_FOLDER / "phrases.npz") as arrays:
         return array("I", arrays["hashes"].tobytes()), array("H", arrays["counts"].tobytes())
 

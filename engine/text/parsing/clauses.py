@@ -4,14 +4,14 @@ and what others say assert nothing."""
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import takewhile
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from engine.text.facts import scope
 from engine.text.parse_tree import SUBJECTS, Sentence, Token
 from engine.text.parsing.boundaries import Boundaries, Lead
 from engine.text.parsing.vocabulary import HUMAN_VERBS, LIGHT_VERBS, REQUEST_VERBS, SOLITARY_VERBS, TASTE_VERBS
 
-Aspect: TypeAlias = Literal[
+type Aspect = Literal[
     "present", "progressive", "perfect", "perfect progressive", "past", "used to", "future", "ability", "wish"
 ]
 

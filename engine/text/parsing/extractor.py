@@ -97,7 +97,7 @@ class ParserFactExtractor:
             return error.refusal
         return Extraction(tuple(facts), rejections=tuple(rejections))
 
-    def limit_calls(self, max_calls: int) -> "ParserFactExtractor":
+    def limit_calls(self, max_calls: int) -> ParserFactExtractor:
         """Return this extractor, which calls no language model."""
         return self
 

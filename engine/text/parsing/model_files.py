@@ -38,6 +38,6 @@ def _read_declared_version(folder: Path) -> str | None:
     try:
         description = json.loads((folder / "meta.json").read_bytes())
         name = f"{description['lang']}_{description['name']}"
-    except (OSError, ValueError, LookupError, TypeError):
+    except OSError, ValueError, LookupError, TypeError:
         return None
     return str(description.get("version", "without a version")) if name == PACKAGE else None

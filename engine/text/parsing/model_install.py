@@ -17,14 +17,13 @@ from functools import partial
 from hashlib import sha256
 from importlib.util import find_spec
 from pathlib import Path
-from typing import TypeAlias
 
 from engine.runtime.durable_files import sync_directory, sync_file
 from engine.text.parsing.model_files import FILES, PACKAGE, TESTED_VERSION, has_model, identify_version
 from engine.text.parsing.parser import Parser
 from memql.errors import Refusal, unavailable
 
-Download: TypeAlias = Callable[[str, int], bytes | str]
+type Download = Callable[[str, int], bytes | str]
 """Returns the content at a URL, of at most so many bytes, or why that has failed."""
 
 _RELEASE = f"{PACKAGE}-{TESTED_VERSION}"

@@ -13,7 +13,7 @@ _NOUN_ROLES = frozenset({"nsubj", "nsubjpass", "appos", "dobj", "pobj", "poss", 
 _ANNOTATIONS: list[int | str] = ["TAG", "POS", "HEAD", "DEP", "LEMMA"]
 
 
-def reparse_names(pipeline: "Language", document: "Doc") -> set[int]:
+def reparse_names(pipeline: Language, document: Doc) -> set[int]:
     """Give a document, whose entities are known, the parse that it has with a stand-in for each such word. Return their
     positions; none if the names aren't nouns then either."""
     names = [entity for entity in document.ents if any(_find_verbs(entity))]
@@ -33,7 +33,7 @@ def reparse_names(pipeline: "Language", document: "Doc") -> set[int]:
     return positions
 
 
-def _find_verbs(entity: "Span") -> Iterator[int]:
+def _find_verbs(entity: Span) -> Iterator[int]:
     following = entity.doc[entity.end : entity.end + 1]
     # Some writers give any word a capital: "Omar Said he is late".
     may_go_on = any(word.is_title or word.pos_ in ("PRON", "DET", "SCONJ") for word in following)

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from types import ModuleType
-from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from engine.runtime.priorities import current_turn
 from engine.runtime.refusals import unwrap
@@ -34,7 +34,7 @@ MAX_PARSED_CHARACTERS = 50_000
 """Characters of one text that are parsed, in a few seconds. A longer text is a document rather than speech."""
 _INFO_MODULE = "spacy.cli.info"
 _INSTALL_HINT = "run `memql parser install`, or set `fact_extractor` to rules"
-_FindRuns: TypeAlias = Callable[[AnnotatedText], Sequence[Characters]]
+type _FindRuns = Callable[[AnnotatedText], Sequence[Characters]]
 """Returns the runs of sentences of a message that are parsed."""
 
 
@@ -179,7 +179,7 @@ class _EntityTypes:
         return self.types[index]
 
 
-def _load_pipeline(directory: Path) -> "Language":
+def _load_pipeline(directory: Path) -> Language:
     # For `spacy.info` alone, spaCy would import its command line and two HTTP clients, in half the time of its import.
     is_first_import = "spacy" not in sys.modules
     if is_first_import:
@@ -202,7 +202,7 @@ def _load_pipeline(directory: Path) -> "Language":
         return spacy.load(directory, exclude=["senter"], config=config)
 
 
-def _join_sentences(document: "Doc") -> list["Span"]:
+def _join_sentences(document: Doc) -> list[Span]:
     """Return the sentences. Where the parser has ended one that the writer hasn't, the rest may still restrict it."""
     spans: list[Span] = []
     for span in document.sents:
@@ -215,7 +215,7 @@ def _join_sentences(document: "Doc") -> list["Span"]:
 
 
 def _convert_tokens(
-    span: "Span", offset: int, dictionary: frozenset[str], types: _EntityTypes, name_parts: set[int]
+    span: Span, offset: int, dictionary: frozenset[str], types: _EntityTypes, name_parts: set[int]
 ) -> list[Token]:
     """Return a sentence without its white space, as plain objects that outlive the memory zone."""
     words = [word for word in span if not word.is_space]

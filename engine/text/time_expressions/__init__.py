@@ -36,7 +36,7 @@ class TimeSpan:
     start: int
     end: int
 
-    def overlaps(self, other: "TimeSpan", slack: int = 0) -> bool:
+    def overlaps(self, other: TimeSpan, slack: int = 0) -> bool:
         """Return whether the two spans overlap or are less than `slack` apart."""
         return self.start - slack < other.end and other.start < self.end + slack
 

@@ -8,15 +8,15 @@ from calendar import monthrange
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from engine.text.english.times import HOLIDAYS, MONTHS, SEASONS, WEEKDAYS
 
-Precision: TypeAlias = Literal[
+type Precision = Literal[
     "minute", "hour", "part of day", "day", "weekend", "week", "month", "quarter", "season", "year", "decade"
 ]
 """The unit in which a time is given."""
-Selector: TypeAlias = Literal["last", "before last", "this", "next", "after next", "past", "future", "nearest"]
+Selector = Literal["last", "before last", "this", "next", "after next", "past", "future", "nearest"]
 """Which occurrence is meant. `last` and `next` exclude the current one; `past` and `future`, which come from the tense
 of a verb, include it."""
 
@@ -31,7 +31,7 @@ class Period:
     end: datetime
     precision: Precision
 
-    def contains(self, other: "Period") -> bool:
+    def contains(self, other: Period) -> bool:
         """Return whether the other period starts in this one. A night ends on the next day."""
         return self.start <= other.start < self.end
 
@@ -69,7 +69,7 @@ def occurrences(name: str, moment: datetime) -> list[Period]:
     for step in range(-3, 4):
         try:
             periods.append(create(step))
-        except (ValueError, OverflowError):
+        except ValueError, OverflowError:
             continue  # 31 June, or a year out of range
     return periods
 

@@ -4,7 +4,7 @@ tense in which each stands. `time_expressions` combines and resolves them."""
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from engine.text.english import read_words
 from engine.text.english.grammar import CLAUSE_START, FIRST_PERSON
@@ -21,7 +21,7 @@ from engine.text.english.times import (
     TIME_CUE,
 )
 
-Tense: TypeAlias = Literal["past", "perfect", "present", "future"]
+type Tense = Literal["past", "perfect", "present", "future"]
 
 _SENTENCE_END = re.compile(r"[.!?;\n](?!\w)")
 _MAX_DISTANCE = 200

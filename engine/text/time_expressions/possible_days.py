@@ -21,7 +21,7 @@ def list_possible_days(text: str, moment: datetime) -> set[date]:
         settings = {"DATE_ORDER": order, "PREFER_DATES_FROM": tense, "RELATIVE_BASE": moment.replace(tzinfo=None)}
         try:
             matches = search_dates(text[-_MAX_SEARCHED_CHARACTERS:], languages, settings)
-        except (ValueError, OverflowError):  # The language is unknown, or a number is too large for a year.
+        except ValueError, OverflowError:  # The language is unknown, or a number is too large for a year.
             continue
         days.update(time.date() for _, time in matches or ())
     return days

@@ -91,7 +91,7 @@ class PhraseResolver:
         for phrase in phrases:
             try:
                 resolved = self._resolve_phrase(phrase, period)
-            except (ValueError, OverflowError):
+            except ValueError, OverflowError:
                 return None  # 31 February, or a year out of range
             if resolved is None or (period and not period.contains(resolved)):
                 return None

@@ -51,7 +51,7 @@ def read_parquet(data: bytes, path: str, is_known: NameTest) -> Cells:
         raise refuse("INVALID_FILE", "Parquet needs PyArrow", path, "pip install pyarrow") from None
     try:
         table = pyarrow.parquet.ParquetFile(pyarrow.BufferReader(data)).read()
-    except (pyarrow.ArrowException, OSError):
+    except pyarrow.ArrowException, OSError:
         raise refuse("INVALID_FILE", "this Parquet file is damaged", path, "export it again") from None
 
     # pandas stores the numbers of a filtered frame's rows.

@@ -5,7 +5,7 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
-from typing import Any, Generic, TypeVar
+from typing import Any, TypeVar
 
 from .fields import Field
 from .results import TableChange, refuse
@@ -16,7 +16,7 @@ from .stored import Link, Node
 Stored = TypeVar("Stored", Node, Link)
 
 
-class Difference(ABC, Generic[Stored]):
+class Difference[Stored: (Node, Link)](ABC):
     """What must be written. `stored` has each node or relation with its key. Problems are added to `rows`."""
 
     def __init__(self, rows: Rows, stored: Iterable[tuple[Any, Stored]], *, deletes: bool) -> None:
@@ -105,5 +105,5 @@ def _differ_in_booleans(stored: Any, value: Any) -> bool:
     if isinstance(stored, dict) and isinstance(value, dict):
         return any(_differ_in_booleans(stored[name], value[name]) for name in value)
     if isinstance(stored, list) and isinstance(value, list):
-        return any(map(_differ_in_booleans, stored, value))
+        return any(map(_differ_in_booleans, stored, value, strict=True))
     return isinstance(stored, bool) != isinstance(value, bool)

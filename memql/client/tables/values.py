@@ -87,7 +87,7 @@ class Converter:
             return _CONVERSIONS[field.scalar](self, cell)
         except CellError:
             raise
-        except (ValueError, TypeError, ArithmeticError):
+        except ValueError, TypeError, ArithmeticError:
             example = _EXAMPLES.get(field.scalar)
             hint = f"write it like {example}" if example else "correct it, or change the type of the field"
             raise CellError(f"is not a valid {field.scalar}", hint) from None
@@ -219,7 +219,7 @@ def create_converter(
         raise refuse("INVALID_OPTION", f"{date_order!r} is no order of dates", "date_order", "use dmy or mdy")
     try:
         zone = ZoneInfo(zone) if isinstance(zone, str) else zone
-    except (LookupError, ValueError, OSError):
+    except LookupError, ValueError, OSError:
         hint = "use one such as Europe/Lisbon" if available_timezones() else "this machine has none: pip install tzdata"
         raise refuse("INVALID_OPTION", f"there is no time zone {zone!r}", "", hint) from None
     return Converter(limits["maxTextCharacters"], limits["maxListMembers"], decimal, date_order, zone)

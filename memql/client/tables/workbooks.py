@@ -31,7 +31,7 @@ def read_workbook(data: bytes, path: str, is_known: NameTest, sheet_name: str | 
             warnings.filterwarnings("ignore", module="openpyxl")
             _check_package(package, len(data), path)
             return _read_table(data, package, path, is_known, sheet_name)
-    except (TableError, MemoryError):
+    except TableError, MemoryError:
         raise
     except Exception as error:  # openpyxl has no error of its own for a damaged file.
         raise refuse("INVALID_FILE", "this workbook is damaged", path, "open it, and save it again") from error

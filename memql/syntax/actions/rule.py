@@ -64,7 +64,7 @@ def register_roles(*names: str) -> None:
         ACTIONS[name] = lambda parts, span, name=name: Role(name, parts[-1])  # type: ignore[misc]
 
 
-def find_part(parts: Sequence[RuleResult], part_type: type[T]) -> T | None:
+def find_part[T](parts: Sequence[RuleResult], part_type: type[T]) -> T | None:
     """Return the first part of this type."""
     return next((part for part in parts if isinstance(part, part_type)), None)
 

@@ -2,7 +2,6 @@
 
 from dataclasses import dataclass
 from typing import Literal as OneOf
-from typing import TypeAlias
 
 from memql.syntax.ast.expressions import (
     Expression,
@@ -126,17 +125,15 @@ class Apply(SyntaxNode):
     `imports`, its first WITH names the variables that it imports. If `optional`, a row for which it returns nothing is
     kept, with nulls."""
 
-    query: "Query"
+    query: Query
     imports: tuple[Name, ...] | None = None
     imports_all: bool = False
     optional: bool = False
     transactions: Transactions | None = None
 
 
-WritingClause: TypeAlias = Verb | UpdateClause | SchemaClause
-Clause: TypeAlias = (
-    Match | Unwind | With | Require | Return | Search | Apply | ProcedureCall | WritingClause | UnsupportedClause
-)
+WritingClause = Verb | UpdateClause | SchemaClause
+Clause = Match | Unwind | With | Require | Return | Search | Apply | ProcedureCall | WritingClause | UnsupportedClause
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,7 +1,7 @@
 """Syntax nodes of expressions and patterns."""
 
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TYPE_CHECKING
 from typing import Literal as OneOf
 
 from memql.errors import Span
@@ -12,7 +12,7 @@ if TYPE_CHECKING:
 NO_LOCATION = Span(1, 1, 1, 0)
 """The location of nodes that do not come from a text."""
 
-Direction: TypeAlias = OneOf["out", "in", "any"]
+Direction = OneOf["out", "in", "any"]
 OPPOSITE_DIRECTIONS: dict[Direction, Direction] = {"out": "in", "in": "out", "any": "any"}
 """Each direction of a relation, as seen from the other end."""
 
@@ -32,7 +32,7 @@ class Literal(SyntaxNode):
     value: bool | int | float | str | None
 
 
-TemporalTypeName: TypeAlias = OneOf["date", "time", "localtime", "datetime", "localdatetime", "duration"]
+type TemporalTypeName = OneOf["date", "time", "localtime", "datetime", "localdatetime", "duration"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,7 +63,7 @@ class Name(SyntaxNode):
 class Property(SyntaxNode):
     """A property `m.text`."""
 
-    operand: "Expression"
+    operand: Expression
     name: str
 
 
@@ -71,25 +71,25 @@ class Property(SyntaxNode):
 class Index(SyntaxNode):
     """A list member or map entry `list[0]`."""
 
-    operand: "Expression"
-    index: "Expression"
+    operand: Expression
+    index: Expression
 
 
 @dataclass(frozen=True, slots=True)
 class Slice(SyntaxNode):
     """A part of a list `list[1..3]`."""
 
-    operand: "Expression"
-    first: "Expression | None"
-    last: "Expression | None"
+    operand: Expression
+    first: Expression | None
+    last: Expression | None
 
 
 @dataclass(frozen=True, slots=True)
 class LabelTest(SyntaxNode):
     """A test of labels or kinds: `n:Memory|Insight`."""
 
-    operand: "Expression"
-    labels: "LabelExpression"
+    operand: Expression
+    labels: LabelExpression
 
 
 @dataclass(frozen=True, slots=True)
@@ -97,7 +97,7 @@ class Call(SyntaxNode):
     """A function call. `name` includes the qualifier, as in `score.text`."""
 
     name: str
-    arguments: tuple["Expression", ...]
+    arguments: tuple[Expression, ...]
     distinct: bool = False
 
 
@@ -111,7 +111,7 @@ class Unary(SyntaxNode):
     """An operation with one operand: `NOT`, `-`, `+`, `IS NULL` or `IS NOT NULL`."""
 
     operator: str
-    operand: "Expression"
+    operand: Expression
 
 
 @dataclass(frozen=True, slots=True)
@@ -119,8 +119,8 @@ class Binary(SyntaxNode):
     """An operation with two operands, except comparisons and `AND`, `OR` and `XOR`."""
 
     operator: str
-    left: "Expression"
-    right: "Expression"
+    left: Expression
+    right: Expression
 
 
 @dataclass(frozen=True, slots=True)
@@ -128,7 +128,7 @@ class BooleanOperation(SyntaxNode):
     """Two or more operands of `AND`, `OR` or `XOR`."""
 
     operator: OneOf["AND", "OR", "XOR"]
-    operands: tuple["Expression", ...]
+    operands: tuple[Expression, ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -136,36 +136,36 @@ class Comparison(SyntaxNode):
     """A chain of comparisons `a < b <= c`: each operand is compared with the next."""
 
     operators: tuple[str, ...]
-    operands: tuple["Expression", ...]
+    operands: tuple[Expression, ...]
 
 
 @dataclass(frozen=True, slots=True)
 class Branch(SyntaxNode):
     """A branch of CASE: `WHEN a, b THEN c`."""
 
-    when: tuple["Expression", ...]
-    then: "Expression"
+    when: tuple[Expression, ...]
+    then: Expression
 
 
 @dataclass(frozen=True, slots=True)
 class Case(SyntaxNode):
     """A CASE expression, with a `subject` if the branches compare with it."""
 
-    subject: "Expression | None"
+    subject: Expression | None
     branches: tuple[Branch, ...]
-    default: "Expression | None"
+    default: Expression | None
 
 
 @dataclass(frozen=True, slots=True)
 class ListLiteral(SyntaxNode):
-    members: tuple["Expression", ...]
+    members: tuple[Expression, ...]
 
 
 @dataclass(frozen=True, slots=True)
 class MapLiteral(SyntaxNode):
     """A map such as `{name: 'Ada'}`. `key_locations` are the locations of the keys."""
 
-    entries: tuple[tuple[str, "Expression"], ...]
+    entries: tuple[tuple[str, Expression], ...]
     key_locations: tuple[Span, ...] = field(default=(), compare=False, repr=False)
 
 
@@ -175,7 +175,7 @@ class MapProjection(SyntaxNode):
     properties."""
 
     operand: Name
-    entries: tuple[tuple[str, "Expression | None"], ...]
+    entries: tuple[tuple[str, Expression | None], ...]
     key_locations: tuple[Span, ...] = field(default=(), compare=False, repr=False)
 
 
@@ -184,9 +184,9 @@ class ListComprehension(SyntaxNode):
     """A list comprehension `[x IN list WHERE condition | element]`."""
 
     variable: Name
-    source: "Expression"
-    where: "Expression | None" = None
-    element: "Expression | None" = None
+    source: Expression
+    where: Expression | None = None
+    element: Expression | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -195,8 +195,8 @@ class Quantifier(SyntaxNode):
 
     quantifier: str
     variable: Name
-    source: "Expression"
-    where: "Expression"
+    source: Expression
+    where: Expression
 
 
 @dataclass(frozen=True, slots=True)
@@ -204,10 +204,10 @@ class Reduce(SyntaxNode):
     """A fold over a list: `reduce(sum = 0, x IN list | sum + x)`."""
 
     total: Name
-    start: "Expression"
+    start: Expression
     variable: Name
-    source: "Expression"
-    step: "Expression"
+    source: Expression
+    step: Expression
 
 
 @dataclass(frozen=True, slots=True)
@@ -216,19 +216,19 @@ class PatternSubquery(SyntaxNode):
     (a)-->(b)`."""
 
     operation: OneOf["exists", "count"]
-    paths: tuple["PathPattern", ...]
-    where: "Expression | None" = None
+    paths: tuple[PathPattern, ...]
+    where: Expression | None = None
     bare: bool = False
-    times: "ReadTimes | None" = None
+    times: ReadTimes | None = None
 
 
 @dataclass(frozen=True, slots=True)
 class PatternComprehension(SyntaxNode):
     """A pattern comprehension `[(a)-->(b) WHERE condition | element]`."""
 
-    path: "PathPattern"
-    where: "Expression | None"
-    element: "Expression"
+    path: PathPattern
+    where: Expression | None
+    element: Expression
 
 
 @dataclass(frozen=True, slots=True)
@@ -236,17 +236,17 @@ class Subquery(SyntaxNode):
     """A subquery with clauses: `EXISTS { … }`, `COUNT { … }` or `COLLECT { … }`."""
 
     operation: OneOf["exists", "count", "collect"]
-    query: "Query"
+    query: Query
 
 
 @dataclass(frozen=True, slots=True)
 class PathValue(SyntaxNode):
     """A shortest path as a value: `shortestPath((a)-[*]-(b))` is a path or null, `allShortestPaths` a list of paths."""
 
-    path: "PathPattern"
+    path: PathPattern
 
 
-Expression: TypeAlias = (
+Expression = (
     Literal | TemporalLiteral | Parameter | Name | Property | Index | Slice | LabelTest | Call | CountAll | Unary
     | Binary | BooleanOperation | Comparison | Case | ListLiteral | MapLiteral | MapProjection
     | ListComprehension | Quantifier | Reduce | PatternSubquery | PatternComprehension | Subquery | PathValue
@@ -261,10 +261,10 @@ class ReadTimes(SyntaxNode):
     Without `until`, the value of `during` has both ends of the period.
     """
 
-    as_of: "Expression | None" = None
-    valid_at: "Expression | None" = None
-    during: "Expression | None" = None
-    until: "Expression | None" = None
+    as_of: Expression | None = None
+    valid_at: Expression | None = None
+    during: Expression | None = None
+    until: Expression | None = None
     history: bool = False
 
 
@@ -285,7 +285,7 @@ class AnyLabel(SyntaxNode):
 class LabelNegation(SyntaxNode):
     """The negation `!Label`."""
 
-    operand: "LabelExpression"
+    operand: LabelExpression
 
 
 @dataclass(frozen=True, slots=True)
@@ -293,10 +293,10 @@ class LabelOperation(SyntaxNode):
     """Labels combined by `&` or `|`."""
 
     operator: OneOf["&", "|"]
-    operands: tuple["LabelExpression", ...]
+    operands: tuple[LabelExpression, ...]
 
 
-LabelExpression: TypeAlias = Label | AnyLabel | LabelNegation | LabelOperation
+type LabelExpression = Label | AnyLabel | LabelNegation | LabelOperation
 
 
 @dataclass(frozen=True, slots=True)
@@ -340,7 +340,7 @@ class GroupPattern(SyntaxNode):
     """A repeated path `((a)-[r]->(b) WHERE condition){1,3}`. Each repetition starts at the node where the previous one
     ended."""
 
-    path: "PathPattern"
+    path: PathPattern
     repetition: Repetition
     where: Expression | None = None
 

@@ -2,7 +2,6 @@
 
 from dataclasses import dataclass
 from typing import Literal as OneOf
-from typing import TypeAlias
 
 from memql.syntax.ast.expressions import Expression, Name, SyntaxNode
 
@@ -50,4 +49,4 @@ class DropIndex(SyntaxNode):
     definition: CreateIndex | None = None
 
 
-SchemaClause: TypeAlias = CreateIndex | DropIndex
+SchemaClause = CreateIndex | DropIndex

@@ -1,7 +1,6 @@
 """Syntax nodes of the clauses that write: MemQL's verbs, and Cypher's updating clauses."""
 
 from dataclasses import dataclass
-from typing import TypeAlias
 
 from memql.syntax.ast.expressions import Expression, LabelExpression, Name, PathPattern, SyntaxNode
 
@@ -64,7 +63,7 @@ class Forget(SyntaxNode):
     details: Details
 
 
-Verb: TypeAlias = Remember | Correct | Supersede | Link | Forget
+Verb = Remember | Correct | Supersede | Link | Forget
 VERBS = (Remember, Correct, Supersede, Link, Forget)
 
 
@@ -112,7 +111,7 @@ class Delete(SyntaxNode):
 class Foreach(SyntaxNode):
     variable: Name
     source: Expression
-    clauses: tuple["UpdateClause", ...]
+    clauses: tuple[UpdateClause, ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -132,5 +131,5 @@ class LoadCsv(SyntaxNode):
     separator: Expression | None = None
 
 
-UpdateClause: TypeAlias = Create | Merge | Set | Remove | Delete | Foreach | Transactions
-UnsupportedClause: TypeAlias = LoadCsv
+UpdateClause = Create | Merge | Set | Remove | Delete | Foreach | Transactions
+UnsupportedClause = LoadCsv

@@ -7,7 +7,6 @@ west to east, then by the name of the zone; they are equal only if all three are
 
 from dataclasses import dataclass
 from functools import total_ordering
-from typing import TypeAlias
 
 from memql.types.temporal import calendar, zones
 from memql.types.temporal.calendar import FIRST_DAY, LAST_DAY, check_range
@@ -89,7 +88,7 @@ class Time:
     def sort_key(self) -> tuple[int, int]:
         return self.local.nanos - self.offset * SECOND, self.offset
 
-    def __lt__(self, other: "Time") -> bool:
+    def __lt__(self, other: Time) -> bool:
         return self.sort_key < other.sort_key
 
     def __str__(self) -> str:
@@ -108,7 +107,7 @@ class LocalDateTime:
         """Return the nanoseconds since 1970, as if the time were in UTC."""
         return self.date.epoch_day * DAY + self.time.nanos
 
-    def add_nanos(self, nanos: int) -> "LocalDateTime":
+    def add_nanos(self, nanos: int) -> LocalDateTime:
         return local_from_nanos(self.nanos + nanos)
 
     def __str__(self) -> str:
@@ -143,11 +142,11 @@ class DateTime:
         return self.nanos, self.offset, self.zone
 
     @property
-    def zone_or_offset(self) -> "Zone":
+    def zone_or_offset(self) -> Zone:
         """Return the name of the zone, or the offset if the value has no named zone."""
         return self.zone or self.offset
 
-    def __lt__(self, other: "DateTime") -> bool:
+    def __lt__(self, other: DateTime) -> bool:
         return self.sort_key < other.sort_key
 
     def __str__(self) -> str:
@@ -155,9 +154,9 @@ class DateTime:
         return f"{self.local}{zones.offset_text(self.offset)}{suffix}"
 
 
-Zone: TypeAlias = int | str
+type Zone = int | str
 """An offset from UTC in seconds, or the name of a time zone."""
-Temporal: TypeAlias = Date | LocalTime | Time | LocalDateTime | DateTime
+Temporal = Date | LocalTime | Time | LocalDateTime | DateTime
 UTC: Zone = 0
 
 

@@ -71,16 +71,16 @@ class Duration:
             self.seconds,
         )
 
-    def add(self, other: "Duration", sign: int = 1) -> "Duration":
+    def add(self, other: Duration, sign: int = 1) -> Duration:
         return create_duration(
             self.months + sign * other.months, self.days + sign * other.days, self.time_nanos + sign * other.time_nanos
         )
 
-    def multiply(self, factor: Amount) -> "Duration":
+    def multiply(self, factor: Amount) -> Duration:
         fraction = to_fraction("a duration", factor)
         return duration_from_fractions(self.months * fraction, self.days * fraction, self.time_nanos * fraction)
 
-    def divide(self, divisor: Amount) -> "Duration":
+    def divide(self, divisor: Amount) -> Duration:
         return self.multiply(1 / to_fraction("a duration", divisor))
 
     def __str__(self) -> str:

@@ -6,13 +6,13 @@ and a time that was parsed or computed can be stored and looked up.
 """
 
 from datetime import UTC, date, datetime, timedelta
-from typing import Any, TypeAlias
+from typing import Any
 
 from memql.types.temporal.datetimes import DAY, Date, DateTime, LocalDateTime, LocalTime, Temporal, Time, datetime_at
 from memql.types.temporal.durations import Duration, parse_duration
 from memql.types.temporal.parsing import parse_date, parse_datetime, parse_local_datetime, parse_local_time, parse_time
 
-TemporalValue: TypeAlias = date | Temporal | Duration
+TemporalValue = date | Temporal | Duration
 """Any date, time or duration in an expression. Python's `datetime` is a subclass of `date`."""
 TEMPORAL_TYPES = frozenset({date, datetime, Date, LocalTime, Time, LocalDateTime, DateTime, Duration})
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)

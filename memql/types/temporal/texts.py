@@ -28,7 +28,7 @@ def read_time_text(text: str) -> TemporalValue | None:
         if match.lastgroup in ("date", "utc"):  # The usual forms, which Python reads much faster.
             return date.fromisoformat(text) if match.lastgroup == "date" else datetime.fromisoformat(text)
         return to_python(parse_temporal(str(match.lastgroup), text))
-    except (ValueError, InvalidTimeError):
+    except ValueError, InvalidTimeError:
         return None
 
 

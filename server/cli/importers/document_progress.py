@@ -22,7 +22,7 @@ LOG_SECONDS = 30.0
 """The same without a terminal, where each is a line."""
 
 
-async def show_document_progress(client: Client, request: Awaitable[T]) -> T:
+async def show_document_progress[T](client: Client, request: Awaitable[T]) -> T:
     """Return the result of a request that waits for documents. Meanwhile, show what is left and how long it takes."""
     task = asyncio.ensure_future(request)
     is_terminal = sys.stderr.isatty()

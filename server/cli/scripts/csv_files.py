@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import compress, count, islice, repeat
 from pathlib import Path
-from typing import Any, TypeAlias
+from typing import Any
 from urllib.parse import unquote
 
 from memql.errors import Problem
@@ -26,7 +26,7 @@ _ARCHIVE_SIGNATURES = (b"PK\x03\x04", b"\x1f\x8b")
 _CHUNK_CHARACTERS = 65_536
 _CHUNK_RECORDS = 1_000
 
-_Chunk: TypeAlias = tuple[Sequence[int], Sequence[list[Any]], Sequence[int]]
+type _Chunk = tuple[Sequence[int], Sequence[list[Any]], Sequence[int]]
 """Some records: the first line of each, its fields and its characters. A whole chunk is converted in a few calls."""
 
 
@@ -51,7 +51,7 @@ class CsvRows:
     def first(self) -> CsvRow:
         return CsvRow(self.first_number, self.lines[0])
 
-    def extend(self, following: "CsvRows") -> None:
+    def extend(self, following: CsvRows) -> None:
         self.first_number = following.first_number - len(self.values)
         self.lines += following.lines
         self.values += following.values

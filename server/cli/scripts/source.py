@@ -34,10 +34,10 @@ class SourceText:
 
     text: str
     file: str = ""
-    parent: "SourceText | None" = None
+    parent: SourceText | None = None
     edits: tuple[Edit, ...] = ()
 
-    def edit(self, *edits: Edit) -> "SourceText":
+    def edit(self, *edits: Edit) -> SourceText:
         """Return the text after edits, which must not overlap."""
         parts, offset = [], 0
         for each in sorted(edits):
@@ -45,7 +45,7 @@ class SourceText:
             offset = each.end
         return SourceText("".join(parts) + self.text[offset:], self.file, self, tuple(sorted(edits)))
 
-    def slice(self, start: int, end: int) -> "SourceText":
+    def slice(self, start: int, end: int) -> SourceText:
         return SourceText(self.text[start:end], self.file, self, (Edit(0, start, ""),))
 
     def parse(self, *, any_length: bool = False) -> ast.Statement:

@@ -253,7 +253,7 @@ def _edit_text(text: str) -> str | None:
         try:
             process = subprocess.run([*shlex.split(editor), str(file)], check=False)
             text = read_text(file).strip()
-        except (OSError, ValueError):
+        except OSError, ValueError:
             print_error(f"the editor `{editor}` can't be used: set EDITOR")
             return None
     if process.returncode:
@@ -271,7 +271,7 @@ async def _include(session: Session, file: str) -> bool:
     try:
         path = _parse_path(file)
         text = await asyncio.to_thread(read_text, path)
-    except (OSError, UnicodeDecodeError, RuntimeError):
+    except OSError, UnicodeDecodeError, RuntimeError:
         print_error(f"{file} can't be read")
         return False
     if path.suffix.lower() in SCRIPT_SUFFIXES:

@@ -55,7 +55,7 @@ class Session:
     is_ended: bool = False
     file_depth: int = 0
     is_interrupted: bool = False
-    _task: "asyncio.Future[Any] | None" = None
+    _task: asyncio.Future[Any] | None = None
     _loaded_at: float = float("-inf")
 
     async def run_query(self, query: str, *, remember: bool = True) -> bool:
@@ -142,7 +142,7 @@ class Session:
             self._task.cancel()
 
 
-def _retrieve_exception(task: "asyncio.Future[Any]") -> None:
+def _retrieve_exception(task: asyncio.Future[Any]) -> None:
     """Retrieve the exception of a cancelled task that nobody awaits, so that asyncio doesn't log it."""
     if not task.cancelled():
         task.exception()

@@ -38,7 +38,7 @@ def shell(
     [bold]memql shell --format csv < report.memql[/bold]
     """
 
-    async def run(client: "Client") -> bool:
+    async def run(client: Client) -> bool:
         from engine.runtime.clock import SystemClock
         from server.cli.shell.screen import is_terminal
         from server.cli.shell.session import Session
@@ -57,7 +57,7 @@ def shell(
         raise typer.Exit(ExitCode.FAILED)
 
 
-async def _run_interactive(session: "Session") -> bool:
+async def _run_interactive(session: Session) -> bool:
     """Read and run input until the user leaves. Errors are printed and don't make the shell fail."""
     from server.cli.shell.backslash_commands import run_all
     from server.cli.shell.editor import Editor
@@ -85,7 +85,7 @@ async def _run_interactive(session: "Session") -> bool:
     return True
 
 
-async def _run_input(session: "Session") -> bool:
+async def _run_input(session: Session) -> bool:
     """Run standard input line by line, as it arrives."""
     from server.cli.shell.backslash_commands import run_all
     from server.cli.shell.script import StatementSplitter

@@ -10,7 +10,6 @@ from collections.abc import Callable, Iterable, Iterator, Sequence, Set
 from contextlib import contextmanager
 from dataclasses import asdict, dataclass, field
 from threading import Lock
-from typing import TypeAlias
 
 from cachetools import LRUCache
 from cryptography.exceptions import InvalidTag
@@ -221,7 +220,7 @@ class ClusterArchive:
                         yield record
 
 
-_Erasure: TypeAlias = tuple[Set[int], ErasedContent]
+type _Erasure = tuple[Set[int], ErasedContent]
 """The positions of the records that an erasure changes, and what it removes from them."""
 
 

@@ -95,7 +95,7 @@ class ClusterLog:
         if outcome is AppendOutcome.ACKNOWLEDGED and journal_outcome is AppendOutcome.ABSENT:
             try:
                 follow_log(self.journal, batch)
-            except (JournalError, DiskFullError, sqlite3.Error, OSError):
+            except JournalError, DiskFullError, sqlite3.Error, OSError:
                 return AppendOutcome.UNKNOWN
         elif journal_outcome is AppendOutcome.UNKNOWN:
             return journal_outcome
@@ -108,9 +108,9 @@ class ClusterLog:
         while True:
             try:
                 outcome = self.tail.append(batch)
-            except (EtcdDeniedError, EtcdFullError):
+            except EtcdDeniedError, EtcdFullError:
                 return AppendOutcome.UNKNOWN  # This lasts until an operator acts, for which no client should wait.
-            except (EtcdError, RefusedError, TailChangedError):
+            except EtcdError, RefusedError, TailChangedError:
                 outcome = AppendOutcome.UNKNOWN
             if outcome is not AppendOutcome.UNKNOWN or not self.is_current():
                 return outcome
@@ -147,7 +147,7 @@ class ClusterLog:
         while True:
             try:
                 places = self.tail.find_unpurged_places()
-            except (EtcdError, RefusedError):
+            except EtcdError, RefusedError:
                 places = ("archive",)
             # Only the next owner can finish, and it waits for this request, which keeps the tenant's files open here.
             is_leaving = self.is_fenced or self.tail.ownership.is_ending
@@ -166,7 +166,7 @@ class ClusterLog:
                 return
             except TailChangedError:
                 pass  # Start again: this node, or the next owner, has archived records meanwhile.
-            except (LogMismatchError, JournalError, RefusedError):
+            except LogMismatchError, JournalError, RefusedError:
                 if self.tail.is_unchanged():
                     raise
 

@@ -50,7 +50,7 @@ class TrimMark:
     revision: int = 0
 
     @classmethod
-    def decode(cls, pairs: Sequence[KeyValue]) -> "TrimMark":
+    def decode(cls, pairs: Sequence[KeyValue]) -> TrimMark:
         if not pairs:
             raise TailChangedError("the tenant was deleted")
         position, last_hash = _MARK.unpack_from(pairs[0].value)

@@ -131,7 +131,7 @@ class OpenReplicas:
     def _open_log(self, name: str, uid: bytes, owner: KeyValue, directory: Path, clock: Clock) -> OpenedLog:
         try:
             return self._tenants.open_replica(name, uid, directory, owner)
-        except (TailChangedError, LogMismatchError, JournalError):
+        except TailChangedError, LogMismatchError, JournalError:
             return NOT_OWNER
         except RefusedError as error:
             return error.refusal

@@ -136,7 +136,7 @@ def augment_operations(operations: Operations, schema: GraphQLSchema) -> Augment
 # __typename
 
 
-def _add_typenames(definition: D, schema: GraphQLSchema) -> D:
+def _add_typenames[D: Node](definition: D, schema: GraphQLSchema) -> D:
     """Select `__typename` wherever a value can have several types."""
     info = TypeInfo(schema)
 

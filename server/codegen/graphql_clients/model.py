@@ -5,7 +5,6 @@ A record is an object with the selected fields. A union has a record for each wa
 """
 
 from dataclasses import dataclass, field
-from typing import TypeAlias
 
 from server.codegen.graphql_clients.augmentation import Resumption
 
@@ -38,15 +37,15 @@ class TypenameType:
 
 @dataclass(frozen=True, slots=True)
 class ListType:
-    item: "ValueType"
+    item: ValueType
 
 
 @dataclass(frozen=True, slots=True)
 class NullableType:
-    inner: "ValueType"
+    inner: ValueType
 
 
-ValueType: TypeAlias = ScalarType | EnumType | ObjectType | TypenameType | ListType | NullableType
+ValueType = ScalarType | EnumType | ObjectType | TypenameType | ListType | NullableType
 
 # Declarations
 
@@ -67,7 +66,7 @@ class Record:
     name: str
     doc: str
     fields: tuple[Field, ...]
-    bases: tuple["Record", ...] = ()
+    bases: tuple[Record, ...] = ()
 
     @property
     def own_fields(self) -> tuple[Field, ...]:

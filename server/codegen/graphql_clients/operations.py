@@ -5,7 +5,6 @@ All files are validated as one document, so that a fragment can be used in every
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import TypeAlias
 
 from graphql import (
     DefinitionNode,
@@ -35,7 +34,7 @@ from server.graphql.execution.schema_hints import find_schema_hint
 
 RULES = tuple(rule for rule in specified_rules if rule not in (LoneAnonymousOperationRule, NoUnusedFragmentsRule))
 """Unused fragments are allowed: another command may use them. Operations without a name have an error of our own."""
-ProblemsByFile: TypeAlias = dict[str, list[Problem]]
+type ProblemsByFile = dict[str, list[Problem]]
 
 
 @dataclass(frozen=True, slots=True)

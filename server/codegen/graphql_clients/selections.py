@@ -2,7 +2,6 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import TypeAlias
 
 from graphql import (
     FieldNode,
@@ -39,7 +38,7 @@ class SelectedField:
     is_optional: bool
 
 
-FieldsByKey: TypeAlias = dict[str, list[SelectedField]]
+type FieldsByKey = dict[str, list[SelectedField]]
 
 
 class SelectionReader:

@@ -4,7 +4,7 @@ import inspect
 from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
 from dataclasses import fields, replace
 from enum import Enum
-from typing import Annotated, Any, ClassVar, TypeAlias, Union
+from typing import Annotated, Any, ClassVar, Union
 
 import strawberry
 from strawberry import UNSET, Private
@@ -22,7 +22,7 @@ from server.graphql.types.fields import ResolverInfo, read_loaded_field
 from server.typedefs.naming import find_free_name
 
 FREE = Cost(weight=0)
-_PRIVATE: TypeAlias = Private[Any]
+_PRIVATE = Private[Any]
 
 
 class TypeNames(NameConverter):

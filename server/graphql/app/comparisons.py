@@ -5,12 +5,12 @@ MemQL follows Cypher: one instant in two zones is two values, durations have no 
 
 import operator
 from collections.abc import Callable, Hashable
-from typing import Any, TypeAlias
+from typing import Any
 
 from engine.database.projections.columns.properties import MAX_EXACT_INTEGER
 from memql.types.comparison import Truth, and_, compare, or_
 
-ValueTest: TypeAlias = Callable[[Any], Truth]
+type ValueTest = Callable[[Any], Truth]
 _ORDER_OPERATORS: dict[str, Any] = {"gt": ">", "gte": ">=", "lt": "<", "lte": "<="}
 
 

@@ -17,7 +17,7 @@ class ComputedRead(NamedTuple):
 
     field: ComputedField
     arguments: Mapping[str, Any]
-    inner: "Dependencies | None" = None
+    inner: Dependencies | None = None
 
 
 @dataclasses.dataclass(slots=True)
@@ -27,16 +27,16 @@ class Dependencies:
     api: ApiClasses
     node: NodeType
     properties: set[str] = dataclasses.field(default_factory=set)
-    relations: dict[RelationField, "Dependencies"] = dataclasses.field(default_factory=dict)
+    relations: dict[RelationField, Dependencies] = dataclasses.field(default_factory=dict)
     computed: list[ComputedRead] = dataclasses.field(default_factory=list)
     has_versions: bool = False
 
-    def walk(self) -> Iterator["Dependencies"]:
+    def walk(self) -> Iterator[Dependencies]:
         yield self
         for inner in self.relations.values():
             yield from inner.walk()
 
-    def follow(self, field: RelationField) -> "Dependencies":
+    def follow(self, field: RelationField) -> Dependencies:
         """Add a field of relations, and return what is read of its nodes."""
         return self.relations.setdefault(field, Dependencies(self.api, self.api.types.nodes[field.type.name]))
 

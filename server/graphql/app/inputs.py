@@ -50,7 +50,7 @@ def generated(suffix: str) -> Callable[[Callable[..., object]], Callable[..., An
 
     def decorate(define: Callable[..., object]) -> Callable[..., Any]:
         @wraps(define)
-        def find_class(self: "InputClasses", *types: PropertiesType | MapType | None) -> Any:
+        def find_class(self: InputClasses, *types: PropertiesType | MapType | None) -> Any:
             if (key := (suffix, *filter(None, types))) not in self.classes:
                 self.classes[key] = declare_class("".join(each.name for each in types if each) + suffix)
                 self.pending.append(lambda: define(self, self.classes[key], *types))

@@ -329,7 +329,7 @@ class _RootFields(FieldFactory):
         }
         message = define_object(declare_class(f"{node.name}Changed", ChangeMessage), "A change of one node.", members)
 
-        def subscribe(info: StreamInfo, **arguments: Any) -> AsyncGenerator[Any, None]:
+        def subscribe(info: StreamInfo, **arguments: Any) -> AsyncGenerator[Any]:
             fields = requested_fields(info._raw_info)
             stores = tuple(self._find_stores(fields, arguments))
             filtered = Dependencies(api, node)

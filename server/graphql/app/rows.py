@@ -49,11 +49,11 @@ class Rows:
     versions: Numbers
     relations: Numbers | None = None
 
-    def take(self, selection: Numbers | Mask) -> "Rows":
+    def take(self, selection: Numbers | Mask) -> Rows:
         relations = None if self.relations is None else self.relations[selection]
         return Rows(self.lists[selection], self.versions[selection], relations)
 
-    def keep_first(self) -> "Rows":
+    def keep_first(self) -> Rows:
         """Return the first row of each list."""
         return self.take(np.unique(self.lists, return_index=True)[1])
 

@@ -59,7 +59,9 @@ def format_page_cursors(position: int, rows: Sequence[int]) -> list[str]:
     return [f"{prefix}-{row}-0-0" for row in rows]
 
 
-def parse_cursor(kind: type[Cursor], text: str, argument: str = "after") -> Cursor | Refusal:
+def parse_cursor[Cursor: (PageCursor, ChangeCursor, ExportCursor, LiveCursor)](
+    kind: type[Cursor], text: str, argument: str = "after"
+) -> Cursor | Refusal:
     """Parse a cursor of this kind that was returned by `format_cursor`."""
     prefix, *numbers = text.split("-")
     is_valid = prefix == _PREFIXES[kind] and len(numbers) == len(kind._fields)

@@ -111,7 +111,7 @@ class Subject:
     plain_properties: frozenset[str] = frozenset()
 
     @classmethod
-    def of_items(cls, kinds: Sequence[str], catalog: Catalog) -> "Subject":
+    def of_items(cls, kinds: Sequence[str], catalog: Catalog) -> Subject:
         """Return the subject for items of these kinds; an empty list stands for all kinds."""
         matching_kinds = [kind for kind in catalog.kinds.values() if not kinds or kind.name in kinds]
         names = [kind.name for kind in matching_kinds]

@@ -70,7 +70,7 @@ class Paging:
             return invalid("BAD_CURSOR", message, "before", "use two cursors of the same page")
         return None
 
-    def select(self, rows: Numbers, default_size: int, erased: Set[int] = frozenset()) -> "PageRows":
+    def select(self, rows: Numbers, default_size: int, erased: Set[int] = frozenset()) -> PageRows:
         """Return the page of `rows`, which are all rows of the list in their order. `erased` rows no longer have the
         values that they were sorted by."""
         cursor_index, is_found = _find_cursor(rows, self.after, erased) if self.after else (0, False)
@@ -92,7 +92,7 @@ class Paging:
             result[self.before.row :] = False
         return result
 
-    def select_between(self, rows: Numbers, default_size: int) -> "PageRows":
+    def select_between(self, rows: Numbers, default_size: int) -> PageRows:
         """Return the page of `rows`, which are those between the cursors in recording order. For a page from the start,
         one row more than its size is enough."""
         size = self.size(default_size)

@@ -8,7 +8,7 @@ valid time are those of the read view.
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
-from typing import Any, TypeAlias
+from typing import Any
 
 import numpy as np
 
@@ -31,9 +31,9 @@ from server.graphql.types.nodes import Change, Item, Node, Relation
 from server.graphql.types.scalars import Position, Timestamp
 from server.routing.routes import Part
 
-ValueLookup: TypeAlias = Callable[[ItemState], Any]
+ValueLookup = Callable[[ItemState], Any]
 """Returns the loaded value of the field for one parent."""
-FieldLoader: TypeAlias = Callable[["ResponseBuilder", Sequence[ItemState], RequestedField], ValueLookup]
+type FieldLoader = Callable[["ResponseBuilder", Sequence[ItemState], RequestedField], ValueLookup]
 """Loads one field for all parents of a level."""
 
 

@@ -6,7 +6,7 @@ A document is identified by its node in memory: the cache of parsed documents re
 import weakref
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from types import NoneType
-from typing import Any, Generic, TypeVar
+from typing import Any, TypeVar
 
 from graphql import (
     FragmentDefinitionNode,
@@ -36,7 +36,7 @@ class OperationCache(dict[Hashable, Any]):
     """Results for the parts of one operation, by their location in it. None is cached where there is no result."""
 
 
-class VariableCache(Generic[T]):
+class VariableCache[T]:
     """A cache of results that depend on the values of some variables."""
 
     def __init__(self, names: Iterable[str]) -> None:
@@ -98,7 +98,7 @@ class DocumentCache:
             self._operations.pop(next(iter(self._operations)), None)
         return entry.variant(variables)
 
-    def _remove(self, reference: "weakref.ref[OperationDefinitionNode]") -> None:
+    def _remove(self, reference: weakref.ref[OperationDefinitionNode]) -> None:
         for node_id, entry in list(self._operations.items()):
             if entry.operation is reference:
                 self._operations.pop(node_id, None)

@@ -12,7 +12,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from operator import attrgetter
 from pathlib import Path
-from typing import Any, TypeAlias
+from typing import Any
 
 import orjson
 from cachetools import LRUCache
@@ -56,7 +56,7 @@ DOCUMENT_ID = re.compile(r"sha256:[0-9a-f]{64}\Z")
 PERSISTED_QUERY = "persistedQuery"
 """The extension of a request in which Apollo Client and urql send the hash of a document."""
 
-Errors: TypeAlias = Sequence[GraphQLError]
+Errors = Sequence[GraphQLError]
 
 
 @dataclass(slots=True)

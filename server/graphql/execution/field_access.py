@@ -6,13 +6,13 @@ return the same value, and that valid arguments do not change it.
 
 from abc import abstractmethod
 from collections.abc import Callable
-from typing import Any, TypeAlias, TypeVar
+from typing import Any, TypeVar
 
 from graphql import GraphQLError
 
 from server.graphql.execution.selection import Path
 
-FieldReader: TypeAlias = Callable[[Path, str], Callable[[Any], Any] | str]
+FieldReader = Callable[[Path, str], Callable[[Any], Any] | str]
 """Takes the path of a field and its name in the schema; returns the function that reads the field from an object, or
 what stands behind the object in an expression that does, such as `state.kind`."""
 
@@ -32,7 +32,7 @@ def read_as(reader: FieldReader) -> Callable[[R], R]:
     return decorate
 
 
-def reads_object_only(resolver: R) -> R:
+def reads_object_only[R: Callable[..., Any]](resolver: R) -> R:
     """Declare that a resolver takes nothing but the object, and can therefore serve as the reader itself."""
     return read_as(lambda path, name: resolver)(resolver)
 

@@ -11,7 +11,7 @@ from dataclasses import MISSING
 from enum import Enum
 from functools import cached_property, lru_cache
 from types import NoneType
-from typing import Any, TypeAlias
+from typing import Any
 
 from graphql import (
     ArgumentNode,
@@ -33,10 +33,10 @@ from graphql import (
 from graphql.utilities.coerce_input_value import coerce_input_literal
 from strawberry.types.base import StrawberryMaybe, StrawberryObjectDefinition
 
-ValueReader: TypeAlias = Callable[[Any], Any]
+ValueReader = Callable[[Any], Any]
 """Converts the value of a variable, as JSON has it, to the value that a resolver gets."""
 
-LiteralReader: TypeAlias = Callable[[Mapping[str, Any]], Any]
+LiteralReader = Callable[[Mapping[str, Any]], Any]
 """Takes the variables of a request, and returns what a value in the document stands for."""
 
 _IMMUTABLE_TYPES = (str, int, float, bool, NoneType, Enum)

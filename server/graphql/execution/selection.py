@@ -6,7 +6,7 @@ arguments have their values.
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 from graphql import (
     FieldNode,
@@ -32,8 +32,8 @@ from strawberry.types.arguments import convert_arguments
 
 from server.graphql.execution.document_cache import DocumentCache, VariableCache, variables_in
 
-GraphQLInfo: TypeAlias = GraphQLResolveInfo[Any]
-Path: TypeAlias = tuple[str, ...]
+GraphQLInfo = GraphQLResolveInfo[Any]
+Path = tuple[str, ...]
 """The path of a field in the response: the response keys on the way to it, without list indexes."""
 
 _LOADED_LEAVES = frozenset({
@@ -56,7 +56,7 @@ class RequestedField:
     path: Path
     name: str
     arguments: Mapping[str, Any]
-    inner: Sequence["RequestedField"]
+    inner: Sequence[RequestedField]
     type_names: frozenset[str]
 
 

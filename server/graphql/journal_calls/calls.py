@@ -89,7 +89,7 @@ async def list_relation_names_here(tenant: Tenant, principal: Mapping[str, Any])
     return (await asyncio.to_thread(tenant.catalog_for, decode_principal(principal))).relation_names
 
 
-async def gather(work: Callable[[Any], Awaitable[T]], journals: Iterable[Partition]) -> list[T]:
+async def gather[T](work: Callable[[Any], Awaitable[T]], journals: Iterable[Partition]) -> list[T]:
     """Return the results for some journals. A failure is raised when all have ended, so that no write outlives it."""
     slots = asyncio.Semaphore(_CONCURRENT_PARTS)
 

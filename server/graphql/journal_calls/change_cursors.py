@@ -2,7 +2,6 @@
 
 import asyncio
 from collections.abc import Mapping
-from typing import TypeAlias
 
 from engine.database.journal.feed import RECORD_END
 from engine.database.live.delivery_queue import Cursor as TimedCursor
@@ -15,7 +14,7 @@ from memql.errors import invalid
 from server.graphql.connections.cursors import ChangeCursor, format_cursor, parse_cursor, parse_offset
 from server.graphql.journal_calls.calls import JournalCalls, gather
 
-JournalCursors: TypeAlias = dict[Partition, str]
+type JournalCursors = dict[Partition, str]
 
 _PREFIX = "j1-"
 

@@ -37,7 +37,7 @@ from server.graphql.subscriptions.relations import RelationFeed
 from server.graphql.types.errors import error_of
 
 
-async def follow_all(info: GraphQLResolveInfo[Any], source: object, after: str | None) -> AsyncGenerator[Any, None]:
+async def follow_all(info: GraphQLResolveInfo[Any], source: object, after: str | None) -> AsyncGenerator[Any]:
     """Yield the start of a subscription to all journals, or its refusal, and leave the rest to `merge_parts`."""
     stream: StreamContext = info.context
     calls = JournalCalls(stream)
@@ -60,7 +60,7 @@ async def follow_all(info: GraphQLResolveInfo[Any], source: object, after: str |
 
 async def _merge_parts(
     stream: StreamContext, partitions: PartitionMap, cursors: JournalCursors, run: RunInJournal
-) -> AsyncGenerator[StreamMessage, None]:
+) -> AsyncGenerator[StreamMessage]:
     """Yield the messages of all parts until one ends. Unless that is with an error, set `is_interrupted`."""
     # While the client is slow, further messages wait in their journals, from which each part catches up.
     queue = asyncio.Queue[tuple[Partition, StreamMessage | Exception | None]](stream.limits.waiting_messages)
@@ -101,7 +101,7 @@ async def _merge_parts(
         await asyncio.gather(*tasks, return_exceptions=True)
 
 
-async def follow_filter(info: GraphQLResolveInfo[Any], source: object, after: str | None) -> AsyncGenerator[Any, None]:
+async def follow_filter(info: GraphQLResolveInfo[Any], source: object, after: str | None) -> AsyncGenerator[Any]:
     """Have a search repeated in the one journal that its filter allows, or yield its refusal."""
     stream: StreamContext = info.context
     variables = VariableValues({}, read_variables(info))

@@ -23,7 +23,7 @@ _RETENTION_RUN_SECONDS = 60
 """Time within which a repeated `applyRetentionRules` continues its run, as in one journal."""
 
 
-def add_up(values: Sequence[T], *kept: str) -> T:
+def add_up[T](values: Sequence[T], *kept: str) -> T:
     """Return the first of some objects with the sums of their numbers, their joined lists, and the flags that all have.
     Of texts, of `position` and of the fields in `kept`, it has the first value that isn't null."""
     merged: dict[str, Any] = {}
@@ -41,7 +41,7 @@ def add_up(values: Sequence[T], *kept: str) -> T:
     return replace(values[0], **merged)  # type: ignore[type-var]
 
 
-def add_up_by(values: Iterable[T], key: Callable[[T], Any], *kept: str) -> list[T]:
+def add_up_by[T](values: Iterable[T], key: Callable[[T], Any], *kept: str) -> list[T]:
     groups = defaultdict(list)
     for value in values:
         groups[key(value)].append(value)

@@ -29,7 +29,7 @@ class Rule:
     run: Callable[[RootField], Awaitable[Any]]
     description: str
     is_for_all: bool = False
-    start_stream: Callable[..., AsyncGenerator[Any, None]] | None = None
+    start_stream: Callable[..., AsyncGenerator[Any]] | None = None
     check_home: Callable[[RootField], Awaitable[None]] | None = None
 
     def refuse(self, name: str, alternative: str = "") -> RefusedError:

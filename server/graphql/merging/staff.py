@@ -30,11 +30,11 @@ async def reads_all_users(context: Context) -> bool:
 
 
 async def follow_as_staff(
-    start: Callable[..., AsyncGenerator[Any, None]] | None,
+    start: Callable[..., AsyncGenerator[Any]] | None,
     info: GraphQLResolveInfo[Any],
     source: Any,
     after: str | None,
-) -> AsyncGenerator[Any, None]:
+) -> AsyncGenerator[Any]:
     """Start a subscription, unless it would miss the nodes of other partitions."""
     stream = info.context
     feed = getattr(source, "feed", None)

@@ -204,7 +204,7 @@ def _refuse_read(name: str, place: str) -> RefusedError:
     return require_partition(message, "act for a user" if _is_root_field(name) else "leave that field out")
 
 
-async def follow_changes(info: GraphQLResolveInfo[Any], source: Any, after: str | None) -> AsyncGenerator[Any, None]:
+async def follow_changes(info: GraphQLResolveInfo[Any], source: Any, after: str | None) -> AsyncGenerator[Any]:
     """Start a subscription. The items that it will meet don't exist yet, so the types decide whether it is refused."""
     stream = info.context
     reads = TypedReads(info)

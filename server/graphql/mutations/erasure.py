@@ -130,7 +130,7 @@ async def _erase(info: ResolverInfo, input_: EraseInput) -> Any:
 
 
 def sign_receipt(
-    context: Context, key: "ReceiptKey", payload: ErasePayload, owner: str | None, positions: Mapping[str, int] | None,
+    context: Context, key: ReceiptKey, payload: ErasePayload, owner: str | None, positions: Mapping[str, int] | None,
     *, has_waited: bool,
 ) -> str:  # fmt: skip
     """Return the signed receipt for a payload. `positions` are those in the journals of a partitioned tenant."""

@@ -7,7 +7,7 @@ cost no more time than their text.
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 import strawberry
 from cachetools import FIFOCache
@@ -66,9 +66,9 @@ class Cost:
     assumed_size: int | None = None
 
 
-Slot: TypeAlias = tuple[str, tuple[str, ...]]
+Slot = tuple[str, tuple[str, ...]]
 """A variable, and the path into its value."""
-Values: TypeAlias = tuple[int | None, ...]
+Values = tuple[int | None, ...]
 """The values of an operation's slots: a number, the length of a list, or 0 and 1 for a boolean; None if absent."""
 
 
@@ -83,7 +83,7 @@ class _CostEntry:
     """Slots that hold the number of items, each with the number that applies where the slot is empty."""
     assumed_size: int = 0
     item_cost: int = 0
-    children: Sequence["_CostEntry"] = ()
+    children: Sequence[_CostEntry] = ()
     conditions: tuple[tuple[int, bool], ...] = ()
     """Slots with the boolean that each must hold for this entry to count."""
 

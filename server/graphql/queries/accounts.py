@@ -34,7 +34,7 @@ class Account:
     signed_in_at: Timestamp | None = field("When the person last signed in with the password; null if never.")
 
 
-async def run_on_accounts(context: Context, work: Callable[[AccountStore], T | Refusal]) -> T | Refusal:
+async def run_on_accounts[T](context: Context, work: Callable[[AccountStore], T | Refusal]) -> T | Refusal:
     """Run `work` on the accounts, which are in the file of the API keys, in a thread of its own."""
     store = context.tenants.accounts
     return await context.run_on_keys(lambda _: work(store)) if store else NO_ACCOUNTS

@@ -159,7 +159,7 @@ async def run_query(
             result = build_result(context.response_builder(view), rows, fields, first)
         if mask_secrets:
             names = [column.name for column in result.columns]
-            result.rows = [list(map(clean_value, row, names)) for row in result.rows]
+            result.rows = [list(map(clean_value, row, names, strict=True)) for row in result.rows]
         return result
 
     result = await context.run_on_tenant(work)

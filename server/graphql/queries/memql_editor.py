@@ -136,7 +136,7 @@ async def format_query(info: ResolverInfo, text: Text) -> str | None:
     return await _run_with_catalog(info, text, work)
 
 
-async def _run_with_catalog(info: ResolverInfo, text: str, work: Callable[[Catalog], T]) -> T:
+async def _run_with_catalog[T](info: ResolverInfo, text: str, work: Callable[[Catalog], T]) -> T:
     """Run `work` with the tenant's catalog, on a thread because long texts take a while. Raise `RefusalError` if the
     text is too long or the tenant can't be opened."""
     text_bytes = len(text.encode(errors="replace"))

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from server.auth.erasure_receipts import ReceiptKey
 
 
-async def load_receipt_key(context: Context) -> "ReceiptKey | Refusal":
+async def load_receipt_key(context: Context) -> ReceiptKey | Refusal:
     from server.auth.erasure_receipts import ReceiptKey  # Its libraries would delay every start.
 
     if context.tenants.keys is None:

@@ -9,11 +9,11 @@ import asyncio
 from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import Literal, NamedTuple, TypeAlias
+from typing import Literal, NamedTuple
 
 from graphql import GraphQLError
 
-Offset: TypeAlias = tuple[int, int]
+Offset = tuple[int, int]
 """The order of a message among all messages of a channel."""
 
 
@@ -28,14 +28,14 @@ START = StreamPosition((-1, 0))
 END_OFFSET: Offset = (2**62, 0)
 """The offset of the last message of a channel."""
 
-EndReason: TypeAlias = Literal["slow", "closing"]
+EndReason = Literal["slow", "closing"]
 
 
 @dataclass(slots=True, eq=False)
 class Listener:
     """One client of a channel. It gets the messages behind its position; at most `max_waiting` are queued."""
 
-    channel: "Channel"
+    channel: Channel
     max_waiting: int
     position: StreamPosition = START
     """Position of the latest message that was sent to this client alone."""
@@ -44,7 +44,7 @@ class Listener:
     _queued_position: StreamPosition = START
     _queue: deque[tuple[StreamPosition, str]] = field(default_factory=deque)
     _is_ended: bool = False
-    _wakeup: "asyncio.Future[None] | None" = None
+    _wakeup: asyncio.Future[None] | None = None
 
     @property
     def cursor(self) -> str | None:

@@ -28,7 +28,7 @@ def watches_cluster(operation: Operation, caller: Caller, documents: DocumentReg
     return root_field is not None and root_field.name.value == _FIELD
 
 
-async def watch_cluster(stream: StreamContext) -> AsyncGenerator[Any, None]:
+async def watch_cluster(stream: StreamContext) -> AsyncGenerator[Any]:
     """Yield the state of the cluster now, and after each change, until this server stops."""
     cluster, refusal = stream.tenants.cluster, stream.identity.check_server_administrator()
     if refusal or cluster is None:

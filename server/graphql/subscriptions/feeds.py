@@ -67,7 +67,7 @@ class RecordSubscription:
     info: GraphQLResolveInfo[Any]
     needs_copies: bool = False
 
-    async def initial_messages(self, stream: StreamContext, after: str | None) -> AsyncGenerator[Any, None]:
+    async def initial_messages(self, stream: StreamContext, after: str | None) -> AsyncGenerator[Any]:
         """Yield the cursor at which the subscription starts, or the messages since `after`."""
         tenant = await stream.get_tenant()
         offset = self._start_offset(stream, tenant, after)
@@ -99,7 +99,7 @@ class RecordSubscription:
         except RefusedError as error:
             yield error_of(error.refusal)
 
-    async def live_messages(self, stream: StreamContext) -> AsyncGenerator[Any, None]:
+    async def live_messages(self, stream: StreamContext) -> AsyncGenerator[Any]:
         """Yield the messages for each new record, until the tenant closes."""
         tenant = await stream.get_tenant()
         assert stream.channel is not None
@@ -134,7 +134,7 @@ class RecordSubscription:
 
     async def _messages_between(
         self, stream: StreamContext, tenant: Tenant, offset: Offset, end_offset: Offset
-    ) -> AsyncGenerator[Any, None]:
+    ) -> AsyncGenerator[Any]:
         """Yield the messages behind `offset` and up to `end_offset`."""
         while offset < end_offset:
             batch = await run_in_thread(partial(self._read_batch, stream, tenant, offset, end_offset))

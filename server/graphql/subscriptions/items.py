@@ -173,7 +173,7 @@ class ItemFeed:
 
     def _read_previous(
         self, stream: StreamContext, view: ReadView, changes: Sequence[RecordedChange]
-    ) -> "_PreviousItems":
+    ) -> _PreviousItems:
         """Return the items as they were before the record, without those that did not exist."""
         builder = stream.response_builder(view)
         states = self._visible_states(view, [each for each in changes if not each.is_new])
@@ -184,7 +184,7 @@ class ItemFeed:
 
     def _build_messages(
         self, stream: StreamContext, view: ReadView, record: Record, changes: Sequence[RecordedChange],
-        states: dict[int, ItemState], previous_items: "_PreviousItems",
+        states: dict[int, ItemState], previous_items: _PreviousItems,
     ) -> Sequence[tuple[int, Any]]:  # fmt: skip
         builder = stream.response_builder(view)
         # An item that was erased later existed then: the messages must not depend on when they are read.

@@ -36,7 +36,7 @@ class LiveQuerySubscription:
     params: Any
     info: GraphQLResolveInfo[Any]
 
-    async def initial_messages(self, stream: StreamContext, after: str | None) -> AsyncGenerator[Any, None]:
+    async def initial_messages(self, stream: StreamContext, after: str | None) -> AsyncGenerator[Any]:
         """Yield all rows, or the differences since the cursor."""
         tenant = await stream.get_tenant()
         cursor = self._parse_cursor(tenant, after)
@@ -59,7 +59,7 @@ class LiveQuerySubscription:
             stream.leave()
             yield self._last_message(message)
 
-    async def live_messages(self, stream: StreamContext) -> AsyncGenerator[Any, None]:
+    async def live_messages(self, stream: StreamContext) -> AsyncGenerator[Any]:
         """Yield each further difference."""
         tenant = await stream.get_tenant()
         if isinstance(tenant, Refusal):

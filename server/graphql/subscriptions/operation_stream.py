@@ -13,7 +13,7 @@ from collections import Counter
 from collections.abc import AsyncGenerator, Awaitable, Callable, Hashable, Iterator, Mapping
 from contextlib import aclosing, contextmanager, suppress
 from dataclasses import dataclass, field, replace
-from typing import Any, Literal, Protocol, TypeAlias
+from typing import Any, Literal, Protocol
 
 import orjson
 import structlog
@@ -93,9 +93,9 @@ class Caller:
         return self.chosen_route or Route(self.tenant)
 
 
-FindSchema: TypeAlias = Callable[[Context, str], Awaitable[BaseSchema | Refusal]]
+FindSchema = Callable[[Context, str], Awaitable[BaseSchema | Refusal]]
 """Returns the schema of the endpoint with a path, for the tenant of a context."""
-FormatResult: TypeAlias = Callable[[ExecutionResult, str], Mapping[str, Any]]
+FormatResult = Callable[[ExecutionResult, str], Mapping[str, Any]]
 """Formats a result for the caller; takes the result and the request id."""
 
 
@@ -114,7 +114,7 @@ class StreamMessage:
     next_route: Route | None = None
 
 
-RunInJournal: TypeAlias = Callable[[Operation, Caller, str | None], AsyncGenerator[StreamMessage, None]]
+RunInJournal = Callable[[Operation, Caller, str | None], AsyncGenerator[StreamMessage]]
 """Runs an operation from a cursor on, in whichever process has the journal of the caller's route."""
 
 
@@ -129,7 +129,7 @@ class StreamContext(Context):
 
     def __init__(
         self,
-        streams: "OperationStreams",
+        streams: OperationStreams,
         operation: Operation,
         caller: Caller,
         part: Literal["initial", "live", "final"],
@@ -145,7 +145,7 @@ class StreamContext(Context):
         self.schema: BaseSchema | Refusal | None = None
         """The schema with which the operation has started. It keeps it when the types of the tenant change."""
         self.is_metered = part == "initial" and not caller.is_part
-        self.merge_parts: Callable[[RunInJournal], AsyncGenerator[StreamMessage, None]] | None = None
+        self.merge_parts: Callable[[RunInJournal], AsyncGenerator[StreamMessage]] | None = None
         """Yields the further messages of a subscription to all journals, which has no channel of its own."""
         self.is_interrupted = False
         """Whether those have ended for `end_reason`."""
@@ -254,7 +254,7 @@ class OperationStreams:
 
     async def run(
         self, operation: Operation, caller: Caller, after: str | None = None
-    ) -> AsyncGenerator[StreamMessage, None]:
+    ) -> AsyncGenerator[StreamMessage]:
         """Yield the messages of an operation: one for a query or mutation, those of a subscription until it ends. With
         `after`, a subscription resumes there."""
         context = StreamContext(self, operation, caller, "initial", after)
@@ -268,7 +268,7 @@ class OperationStreams:
                     async with aclosing(self._messages(context)) as messages:
                         async for message in messages:
                             yield message
-                except (asyncio.CancelledError, GeneratorExit):
+                except asyncio.CancelledError, GeneratorExit:
                     cancellation.cancel()
                     raise
                 finally:
@@ -277,7 +277,7 @@ class OperationStreams:
                     context.leave()
                     await context.close()
 
-    async def _messages(self, context: StreamContext) -> AsyncGenerator[StreamMessage, None]:
+    async def _messages(self, context: StreamContext) -> AsyncGenerator[StreamMessage]:
         while True:
             async with aclosing(self._read_and_listen(context)) as messages:
                 async for message in messages:
@@ -294,7 +294,7 @@ class OperationStreams:
         async for message in self._interrupt(context, listener.cursor, listener.end_reason):
             yield message
 
-    async def _read_and_listen(self, context: StreamContext) -> AsyncGenerator[StreamMessage, None]:
+    async def _read_and_listen(self, context: StreamContext) -> AsyncGenerator[StreamMessage]:
         """Yield the messages for one client alone, and then those of its channel until its listener ends."""
         async with aclosing(self._results(context)) as results:
             async for message in results:
@@ -329,7 +329,7 @@ class OperationStreams:
 
     async def _interrupt(
         self, context: StreamContext, cursor: str | None, reason: EndReason
-    ) -> AsyncGenerator[StreamMessage, None]:
+    ) -> AsyncGenerator[StreamMessage]:
         """Yield the message by which another node, or else the client, resumes a subscription."""
         if reason == "closing" and await self._is_moving(context.caller):
             yield StreamMessage("", cursor=cursor, is_moving=True)
@@ -344,7 +344,7 @@ class OperationStreams:
         cursor: str | None,
         reason: EndReason,
         schema: BaseSchema | Refusal | None = None,
-    ) -> AsyncGenerator[StreamMessage, None]:
+    ) -> AsyncGenerator[StreamMessage]:
         """Yield the last message of a subscription that this server ends early: the cursor from which to resume."""
         context = StreamContext(self, operation, caller, "final")
         context.position, context.end_reason = StreamPosition(START.offset, cursor), reason
@@ -361,7 +361,7 @@ class OperationStreams:
             not self.is_closing and await self.tenants.find_owner(caller.route.journal) is not None
         )
 
-    async def _results(self, context: StreamContext) -> AsyncGenerator[StreamMessage, None]:
+    async def _results(self, context: StreamContext) -> AsyncGenerator[StreamMessage]:
         """Execute the operation in this context and yield its messages."""
         operation, variables = context.operation, context.operation.variables
         context.schema = context.schema or await self._find_schema(context, context.caller.path)

@@ -67,7 +67,7 @@ class RelationFeed:
         )  # fmt: skip
 
     def _build_messages(
-        self, stream: StreamContext, view: ReadView, record: Record, changes: Sequence["_RelationChange"]
+        self, stream: StreamContext, view: ReadView, record: Record, changes: Sequence[_RelationChange]
     ) -> Sequence[tuple[int, Any]]:
         rows = sorted(
             {row for relation_change in changes for row in (relation_change.row, relation_change.previous_row) if row}

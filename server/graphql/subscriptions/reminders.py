@@ -52,7 +52,7 @@ class ReminderSubscription:
     wanted: ReminderFilter
     info: GraphQLResolveInfo[Any]
 
-    async def initial_messages(self, stream: StreamContext, after: str | None) -> AsyncGenerator[Any, None]:
+    async def initial_messages(self, stream: StreamContext, after: str | None) -> AsyncGenerator[Any]:
         """Yield the cursor at which the subscription starts, or what has come due since `after`."""
         tenant = await stream.get_tenant()
         cursor = _parse_cursor(tenant, after)
@@ -85,7 +85,7 @@ class ReminderSubscription:
             stream.leave()
             yield error_of(error.refusal)
 
-    async def live_messages(self, stream: StreamContext) -> AsyncGenerator[Any, None]:
+    async def live_messages(self, stream: StreamContext) -> AsyncGenerator[Any]:
         """Yield what comes due, until the tenant closes."""
         tenant = await stream.get_tenant()
         if isinstance(tenant, Refusal):

@@ -2,7 +2,7 @@
 
 from collections.abc import AsyncGenerator
 from contextlib import aclosing
-from typing import Annotated, Any, Protocol, TypeAlias
+from typing import Annotated, Any, Protocol
 
 import strawberry
 from strawberry import Info
@@ -41,8 +41,8 @@ from server.graphql.subscriptions.search import SearchSubscription
 from server.graphql.types.fields import Kinds
 from server.graphql.types.filter_inputs import ItemFilter
 
-StreamInfo: TypeAlias = Info[StreamContext, Any]
-MessageStream: TypeAlias = AsyncGenerator[Any, None]
+StreamInfo = Info[StreamContext, Any]
+MessageStream = AsyncGenerator[Any]
 
 After = Annotated[
     str | None,

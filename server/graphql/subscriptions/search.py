@@ -31,7 +31,7 @@ class SearchSubscription:
     input: SearchInput
     first: int
 
-    async def initial_messages(self, stream: StreamContext, after: str | None) -> AsyncGenerator[Any, None]:
+    async def initial_messages(self, stream: StreamContext, after: str | None) -> AsyncGenerator[Any]:
         """Yield the progress of consolidation if the search waits for it, then the results by words, unless there is no
         text to embed, and then those that `search` returns."""
         fields, input_ = nested_fields(requested_fields(self.info._raw_info), "results"), self.input
@@ -73,5 +73,5 @@ class SearchSubscription:
         except (RefusalError, RefusedError) as error:
             yield error_of(error.refusal)
 
-    def live_messages(self, stream: StreamContext) -> AsyncGenerator[Any, None]:
+    def live_messages(self, stream: StreamContext) -> AsyncGenerator[Any]:
         raise AssertionError("a search has no live messages")

@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 from enum import Enum
-from typing import Annotated, Any, Generic, TypeVar
+from typing import Annotated, Any, TypeVar
 
 import strawberry
 from strawberry import Private
@@ -128,13 +128,13 @@ class Aggregate(AggregateFields):
 
 
 @strawberry.type(description="An item of a page, with its cursor.")
-class Edge(Generic[T]):
+class Edge[T: Item]:
     cursor: str = field("Cursor of this item, for `after` and `before`.")
     node: T = field("The item.")
 
 
 @strawberry.type(description="A page of items.")
-class Connection(Generic[T]):
+class Connection[T: Item]:
     edges: list[Edge[T]] = field("The items of the page with their cursors.")
     nodes: list[T] = field("The items of the page.")
     page_info: PageInfo = field("Cursors of the page, and whether there are more pages.")

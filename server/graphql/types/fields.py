@@ -5,7 +5,7 @@ their own, such as `history` and `relations`, take their values from `loaded_fie
 """
 
 from collections.abc import Callable
-from typing import Annotated, Any, TypeAlias
+from typing import Annotated, Any
 
 import strawberry
 from strawberry import Info
@@ -13,7 +13,7 @@ from strawberry import Info
 from server.graphql.execution.field_access import SHARED, read_as
 from server.graphql.execution.selection import Path, path_of
 
-ResolverInfo: TypeAlias = Info[Any, Any]
+ResolverInfo = Info[Any, Any]
 
 Kinds = Annotated[list[str] | None, strawberry.argument(description="Only these kinds. Default: all.")]
 

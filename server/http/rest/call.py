@@ -36,7 +36,7 @@ class _State(SharedState):
 class _Connection(AsyncConnection):
     """Passes operations to this server's GraphQL endpoint. Nothing is repeated: that is left to the caller."""
 
-    def __init__(self, call: "Call", state: _State) -> None:
+    def __init__(self, call: Call, state: _State) -> None:
         super().__init__("http://localhost", http=_get_unused_http())
         self._call, self.state, self._own_state = call, state, state
 

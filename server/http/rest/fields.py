@@ -28,7 +28,7 @@ class Output(BaseModel):
     model_config = ConfigDict(from_attributes=True, json_schema_serialization_defaults_required=True, defer_build=True)
 
 
-def _check_with(read: Callable[[T], object], expected: str) -> AfterValidator:
+def _check_with[T](read: Callable[[T], object], expected: str) -> AfterValidator:
     """Refuse what a function of the client can't read. It is written for Python's values, not for any JSON."""
 
     def check(value: T) -> T:

@@ -17,7 +17,7 @@ VALUE_CHARACTERS = 20_000
 _Record = TypeVar("_Record")
 
 
-def add_calls(
+def add_calls[Record](
     record: _Record,
     calls: Sequence[ToolCall],
     results: Sequence[ToolResult],

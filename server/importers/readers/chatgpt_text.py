@@ -75,7 +75,7 @@ def _entity_name(argument: str) -> str:
         match json.loads(argument):
             case [_, str(name), *_] | [str(name)] | {"name": str(name)}:
                 return replace_surrogates(name)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         pass
     return argument
 

@@ -79,7 +79,7 @@ class OpenTenant:
 class NodeFiles:
     """The files of a node, with the methods of `TenantRegistry` that the cluster uses."""
 
-    def __init__(self, node: "SimulatedNode") -> None:
+    def __init__(self, node: SimulatedNode) -> None:
         self._node = node
 
     def directory(self, name: str) -> Path:

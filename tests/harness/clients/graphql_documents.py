@@ -62,7 +62,7 @@ def _string_literals(path: Path) -> Iterator[str]:
     if any(isinstance(node, ast.JoinedStr) for node in ast.walk(tree)) and path.name not in _PROGRAMS:
         try:
             names = vars(importlib.import_module(module.removesuffix(".__init__")))
-        except (ImportError, pytest.skip.Exception):  # the module needs a package that is not installed
+        except ImportError, pytest.skip.Exception:  # the module needs a package that is not installed
             names = {}
     for node in ast.walk(tree):
         if isinstance(node, ast.Constant) and isinstance(node.value, str):

@@ -27,7 +27,7 @@ class TypedApi:
     http: httpx.AsyncClient
     headers: tuple[tuple[str, str], ...] = ()
 
-    def acting_for(self, user: str, *, is_end_user: bool = False) -> "TypedApi":
+    def acting_for(self, user: str, *, is_end_user: bool = False) -> TypedApi:
         role = (("x-memql-end-user", "true"),) if is_end_user else ()
         return replace(self, headers=(("x-memql-principal", user), *role))
 
@@ -73,12 +73,12 @@ class TypedApi:
         """Run one field of Mutation, and return its position or its problems."""
         return await self.ask(f"mutation {{ {field} {{ {PROBLEMS} ... on Receipt {{ position }} }} }}")
 
-    async def load_ferries(self, types: str = FERRY_TYPES) -> "TypedApi":
+    async def load_ferries(self, types: str = FERRY_TYPES) -> TypedApi:
         await self.run((GRAPHS / "ferries.cypher").read_text("utf-8"))
         await self.apply(types)
         return self
 
-    async def load_library(self, *, has_types: bool = True) -> "TypedApi":
+    async def load_library(self, *, has_types: bool = True) -> TypedApi:
         for statement in (LIBRARY / "data.cypher").read_text("utf-8").split(";\n")[:-1]:
             await self.run(statement)
         if has_types:

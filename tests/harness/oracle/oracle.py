@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from itertools import pairwise
-from typing import Any, TypeAlias
+from typing import Any
 
 from engine.database.read.read_view import ReadView
 from engine.model.principal import Principal
@@ -27,8 +27,8 @@ from memql.types.plain_nodes import PLAIN_KIND
 from memql.types.values import instant, to_microseconds
 from tests.harness.oracle.valid_time import existence_start
 
-Row: TypeAlias = dict[Variable, Datum]
-Chain: TypeAlias = tuple[Relation, ...]
+Row = dict[Variable, Datum]
+type Chain = tuple[Relation, ...]
 
 LASTING_KINDS = frozenset(relation.name for relation in RELATIONS if relation.lasting)
 """Relation kinds whose other end stays visible after it was retired or became invalid."""
@@ -42,7 +42,7 @@ class History:
     relations: Sequence[RelationState]
 
     @staticmethod
-    def load(view: ReadView) -> "History":
+    def load(view: ReadView) -> History:
         """Load all versions from the item index, without visibility masks and without other stores. Relations that were
         erased are left out: no read returns them, whatever its time."""
         items = view.index.items(range(1, view.scope.columns.count))
@@ -112,7 +112,7 @@ class Oracle:
     view: OracleView
     now: int
     parameters: Mapping[str, Any] = field(default_factory=dict)
-    query_oracle: "Oracle | None" = None
+    query_oracle: Oracle | None = None
     """For a MATCH with its own read time: the oracle of the query, which evaluates the expressions."""
     _evaluators: dict[int, tuple[Expression, Callable[[Row], Datum]]] = field(default_factory=dict)
 

@@ -43,7 +43,7 @@ class TcpProxy:
         self._tasks: set[asyncio.Task[None]] = set()
 
     @classmethod
-    async def start(cls, target: int = 0) -> "TcpProxy":
+    async def start(cls, target: int = 0) -> TcpProxy:
         proxy = cls(target)
         await proxy.listen()
         return proxy

@@ -5,7 +5,6 @@ Hypothesis chooses the numbers from which they are made, and can shrink them. Th
 
 from collections.abc import Sequence
 from datetime import UTC, datetime, timedelta
-from typing import TypeAlias
 
 from hypothesis import strategies as st
 
@@ -44,7 +43,7 @@ DOMAINS: tuple[Domain, ...] = ("agent", "user", "organization")
 RELATION_KINDS = ("ABOUT", "SIMILAR_TO", "DERIVED_FROM", "DEPENDS_ON", "CITES", "SAME_AS")
 EPOCH = datetime(2024, 1, 1, tzinfo=UTC)
 
-Step: TypeAlias = tuple[int, int, int, int]
+Step = tuple[int, int, int, int]
 """The kind of command, the index of the principal, and two numbers that select items and values."""
 
 STEPS = st.lists(

@@ -155,7 +155,7 @@ class FieldType:
     """The type of a field: a name, or a list of another type."""
 
     name: str = ""
-    item_type: "FieldType | None" = None
+    item_type: FieldType | None = None
     nullable: bool = False
 
     def __str__(self) -> str:

@@ -9,11 +9,11 @@ import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import date, datetime
-from typing import Any, TypeAlias
+from typing import Any
 
 from tests.harness.worlds.tenants import KINDS, LABELS, RELATIONS
 
-Scope: TypeAlias = dict[str, str]
+Scope = dict[str, str]
 """The visible variables, each with its type."""
 
 _PLACEHOLDER = re.compile(r"@(\+?)(\w+)")

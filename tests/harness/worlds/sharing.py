@@ -37,7 +37,7 @@ class Item:
     owner: str
     versions: list[Version]
     stream: str = ""
-    sources: list["Item"] = field(default_factory=list)
+    sources: list[Item] = field(default_factory=list)
     given: set[tuple[str, int]] = field(default_factory=set)
 
     @property

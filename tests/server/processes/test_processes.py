@@ -202,7 +202,7 @@ def test_a_killed_process_loses_no_acknowledged_write(server: ServerProcess, con
             text = f"text {len(acknowledged[tenant])} of {tenant}"
             try:
                 connection.execute(REMEMBER, tenant, text=text)
-            except (http.client.HTTPException, OSError):
+            except http.client.HTTPException, OSError:
                 connection.close()
                 continue
             acknowledged[tenant].append(text)

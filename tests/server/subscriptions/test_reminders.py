@@ -47,10 +47,10 @@ def create_subscribe(caller: Caller) -> Subscribe:
     endpoint = Endpoint(TenantAccess(caller.tenants), fixed_identity(LOCAL), "default", RequestLimits())
 
     @asynccontextmanager
-    async def open_subscription(**variables: Any) -> AsyncIterator[AsyncGenerator[dict[str, Any], None]]:
+    async def open_subscription(**variables: Any) -> AsyncIterator[AsyncGenerator[dict[str, Any]]]:
         stream = endpoint.streams.run(StreamOperation(REMINDERS, variables), StreamCaller(LOCAL, "default", "one"))
 
-        async def messages() -> AsyncGenerator[dict[str, Any], None]:
+        async def messages() -> AsyncGenerator[dict[str, Any]]:
             async for message in stream:
                 yield orjson.loads(message.text)["data"]["reminders"]
 

@@ -118,7 +118,7 @@ class Clients:
         try:
             response = await self._http.post(self._choose_url(), json=body, headers=headers, timeout=seconds)
             result: dict[str, Any] = response.json()
-        except (httpx.ConnectError, httpx.ConnectTimeout):
+        except httpx.ConnectError, httpx.ConnectTimeout:
             code = "connection refused"
         except (httpx.TransportError, ValueError) as error:
             code = type(error).__name__

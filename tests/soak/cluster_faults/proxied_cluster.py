@@ -129,7 +129,7 @@ class ProxiedCluster:
         leaders = [member.address for member in members if member.is_leader]
         return self.etcd.endpoints.index(leaders[0]) if leaders else 0
 
-    async def change_etcd(self, operation: "Put | Delete") -> None:
+    async def change_etcd(self, operation: Put | Delete) -> None:
         """Change a key of etcd, as soon as that responds."""
         from server.cluster.etcd import EtcdError
 
@@ -183,7 +183,7 @@ async def run_cluster(chance: random.Random) -> AsyncIterator[ProxiedCluster]:
 
 
 @contextmanager
-def connect_to_etcd(etcd: EtcdCluster) -> "Iterator[EtcdClient]":
+def connect_to_etcd(etcd: EtcdCluster) -> Iterator[EtcdClient]:
     """Provide a client that reaches etcd without the proxies."""
     from server.cluster.etcd_client import EtcdClient
 

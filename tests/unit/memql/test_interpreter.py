@@ -44,7 +44,7 @@ def evaluate(text: str, **parameters: Any) -> Any:
 def is_same(left: Any, right: Any) -> bool:
     """Return whether two values are equal and have the same type. NaN equals NaN."""
     if isinstance(left, list) and isinstance(right, list):
-        return len(left) == len(right) and all(map(is_same, left, right))
+        return len(left) == len(right) and all(map(is_same, left, right, strict=True))
     return type(left) is type(right) and (left == right or (left != left and right != right))  # noqa: PLR0124
 
 

@@ -63,7 +63,7 @@ class RelationSteps:
     ends: Numbers
     weights: NDArray[np.float64]
 
-    def take(self, selection: Numbers | Mask) -> "RelationSteps":
+    def take(self, selection: Numbers | Mask) -> RelationSteps:
         return RelationSteps(
             self.rows[selection], self.origins[selection], self.ends[selection], self.weights[selection]
         )
@@ -393,7 +393,7 @@ class Adjacency:
         candidates = candidates[self.is_current(scope, candidates)]
         yield from (candidates[start : start + BLOCK_ROWS] for start in range(0, len(candidates), BLOCK_ROWS))
 
-    def _block_bounds(self, block: int) -> "_BlockBounds":
+    def _block_bounds(self, block: int) -> _BlockBounds:
         """Return the bounds of a complete block. They are computed again after one of its relations has ended."""
         change_count = self._block_changes.get(block, 0)
         bounds = self._bounds.get(block)

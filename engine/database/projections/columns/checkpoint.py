@@ -145,7 +145,7 @@ def _erase_authors(path: Path, columns: Columns) -> None:
     """Remove the authors of erased versions from the checkpoint of these columns, or else delete it."""
     try:
         overwrite_array(path, _AUTHORS, columns.column("author"))
-    except (OSError, ValueError, LookupError):
+    except OSError, ValueError, LookupError:
         path.unlink(missing_ok=True)
 
 

@@ -8,7 +8,7 @@ of all versions of all owners, so callers check visibility and compare the value
 import re
 import threading
 from collections.abc import Callable, Iterable, Iterator, Sequence, Set
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 import numpy as np
 import orjson
@@ -46,7 +46,7 @@ _MIN_FILE_ROWS = 32
 """Versions of a segment from which reading its columns is faster than reading them."""
 _INTEGER = re.compile(r"0|-?[1-9][0-9]{0,18}")
 _EMPTY = np.empty(0, np.int64)
-_Hashes: TypeAlias = tuple[Numbers, Numbers]
+type _Hashes = tuple[Numbers, Numbers]
 """Hashes of keys in any order, and the version of each."""
 
 
@@ -91,7 +91,7 @@ class _Entries(NamedTuple):
     hashes: Numbers = _EMPTY
     versions: Numbers = _EMPTY
 
-    def merge(self, other: "_Entries") -> "_Entries":
+    def merge(self, other: _Entries) -> _Entries:
         places = self.hashes.searchsorted(other.hashes, "right")
         return _Entries(np.insert(self.hashes, places, other.hashes), np.insert(self.versions, places, other.versions))
 

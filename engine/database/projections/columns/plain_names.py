@@ -7,7 +7,7 @@ import threading
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
-from typing import Literal, NamedTuple, TypeAlias
+from typing import Literal, NamedTuple
 
 import numpy as np
 from cachetools import LRUCache
@@ -28,7 +28,7 @@ from memql.catalog.catalog import Catalog
 from memql.catalog.kinds import LASTING
 from memql.types.plain_nodes import PLAIN_KIND, PlainNames
 
-_Audience: TypeAlias = frozenset[str]
+type _Audience = frozenset[str]
 """The owners for all of whom a principal must act to see something; none for items of the organization."""
 _ROWS_PER_READ = 2_000
 _MAX_PRINCIPALS = 256

@@ -89,12 +89,12 @@ class PropertyColumn:
         self._used_blocks = set(range(math.ceil(len(type_codes) / _BLOCK_ROWS)))
 
     @classmethod
-    def create_absent(cls, name: str, count: int) -> "PropertyColumn":
+    def create_absent(cls, name: str, count: int) -> PropertyColumn:
         """Return a column with so many rows, from 0 on, that all lack the property."""
         return cls(name, np.zeros(count, np.int8), np.zeros(count))
 
     @classmethod
-    def from_values(cls, values: Sequence[Datum]) -> "PropertyColumn | None":
+    def from_values(cls, values: Sequence[Datum]) -> PropertyColumn | None:
         """Return a column with one row for each value, from 0 on; None if it can't represent one of them exactly."""
         column = cls("", _NO_TYPE_CODES[:0], _NO_NUMBERS[:0])
         rows = [column._encode(value) for value in values]
@@ -103,7 +103,7 @@ class PropertyColumn:
         return column if column.is_complete else None
 
     @classmethod
-    def concat(cls, parts: Sequence[tuple["PropertyColumn", Numbers]]) -> "PropertyColumn":
+    def concat(cls, parts: Sequence[tuple[PropertyColumn, Numbers]]) -> PropertyColumn:
         """Return a column with these rows of several others, from 0 on."""
         indexes: dict[str, int] = {}
         all_codes, all_numbers = [], []
@@ -121,7 +121,7 @@ class PropertyColumn:
     def size_bytes(self) -> int:
         return _ROW_BYTES * _BLOCK_ROWS * len(self._used_blocks) + _TEXT_BYTES * len(self.texts) + self._character_count
 
-    def without(self, is_erased: NDArray[np.bool_]) -> "PropertyColumn":
+    def without(self, is_erased: NDArray[np.bool_]) -> PropertyColumn:
         """Return a column in which these versions lack the property, and which has none of their texts."""
         count = self.next_dense
         rows = np.flatnonzero(is_erased[:count])
@@ -143,7 +143,7 @@ class PropertyColumn:
         column._used_blocks = set(self._used_blocks)
         return column
 
-    def append_column(self, other: "PropertyColumn", start: int) -> None:
+    def append_column(self, other: PropertyColumn, start: int) -> None:
         """Append the rows of another column from `start` on, with all its texts."""
         type_codes = other.type_codes[start : other.next_dense]
         if not type_codes.any():
@@ -399,7 +399,7 @@ def read_properties(index: ItemIndex, first: int, count: int) -> list[dict[str, 
             if LABELS in content or LABELS in properties:
                 properties[LABELS] = content.get(LABELS) or None
             versions.append(properties)
-    except (TypeError, ValueError, AttributeError):
+    except TypeError, ValueError, AttributeError:
         raise JournalError("rows of items do not match their checksums") from None
     return versions
 
@@ -427,7 +427,7 @@ def _read_rows(index: ItemIndex, first: int, count: int) -> tuple[list[bytes], l
         # The space keeps older SQLite from dropping empty ones.
         bodies: list[bytes] = unpack_bodies(contents[1:].split(b"\n "))
         ids: list[bytes] = id_lines.split(b"\n")
-        actual = list(map(zlib.crc32, bodies, map(zlib.crc32, ids)))
+        actual = list(map(zlib.crc32, bodies, map(zlib.crc32, ids), strict=True))
         if len(ids) == len(bodies) == count and actual == orjson.loads(checksums):
             return ids, bodies
     raise JournalError("rows of items do not match their checksums")

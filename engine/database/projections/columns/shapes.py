@@ -6,16 +6,15 @@ any other item.
 
 from collections import Counter
 from collections.abc import Iterable, Mapping
-from typing import TypeAlias
 
 import numpy as np
 from numpy.typing import NDArray
 
 from engine.database.projections.columns.version_columns import Numbers
 
-Shape: TypeAlias = tuple[tuple[str, ...], tuple[str, ...]]
+type Shape = tuple[tuple[str, ...], tuple[str, ...]]
 """The labels of a node or the type of a relation, and the names of the properties."""
-ShapeUse: TypeAlias = tuple[int, ...]
+type ShapeUse = tuple[int, ...]
 """The code of a shape, then that of the owner of the node or of each end; 0 for the organization."""
 
 
@@ -32,7 +31,7 @@ class ShapeTable:
         self._code_by_shape = {shape: code for code, shape in self.shapes.items()}
         self._last_code = max(self.shapes, default=0)
 
-    def copy(self) -> "ShapeTable":
+    def copy(self) -> ShapeTable:
         """Return a table with the shapes of the counted rows, which has counted none."""
         return ShapeTable(self.shapes, self.codes[: self.next_row].copy())
 

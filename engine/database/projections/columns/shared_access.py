@@ -38,11 +38,11 @@ class SharedAccess:
         return self.owners | self.node_owners if self.owners else self.node_owners
 
     @cached_property
-    def without_grants(self) -> "SharedAccess":
+    def without_grants(self) -> SharedAccess:
         """The access of a read whose results will be changed or exported."""
         return replace(self, granted=self.nodes, owners=frozenset()) if len(self.granted) else self
 
-    def is_equivalent(self, other: "SharedAccess") -> bool:
+    def is_equivalent(self, other: SharedAccess) -> bool:
         has_same_versions = np.array_equal(self.granted, other.granted) and np.array_equal(
             self.withheld, other.withheld
         )

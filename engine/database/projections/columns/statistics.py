@@ -45,7 +45,7 @@ class _Size(NamedTuple):
     position: int
     rows: int
 
-    def is_close_to(self, earlier: "_Size") -> bool:
+    def is_close_to(self, earlier: _Size) -> bool:
         if not earlier.position or self.rows - earlier.rows >= max(_MIN_NEW_ROWS, earlier.rows // 2):
             return False
         return self.position - earlier.position < max(_MIN_NEW_RECORDS, earlier.position // _REFRESH_DIVISOR)
@@ -65,7 +65,7 @@ class _Counts:
     max_degrees: Counter[tuple[str, Direction]] = field(default_factory=Counter)
     hub_degrees: Counter[tuple[str, Direction]] = field(default_factory=Counter)
 
-    def __add__(self, other: "_Counts") -> "_Counts":
+    def __add__(self, other: _Counts) -> _Counts:
         return _Counts(
             self.items + other.items,
             self.relations + other.relations,

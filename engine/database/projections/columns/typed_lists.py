@@ -7,7 +7,7 @@ import threading
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import cached_property
-from typing import Any, Self, TypeAlias
+from typing import Any, Self
 
 import numpy as np
 from cachetools import LRUCache
@@ -17,9 +17,9 @@ from engine.database.projections.columns.end_index import concatenate_ranges, fi
 from engine.database.projections.columns.version_columns import Mask, Numbers, isin_codes
 from memql.syntax.ast import Direction
 
-ListKey: TypeAlias = tuple[tuple[int, ...] | None, Direction]
+type ListKey = tuple[tuple[int, ...] | None, Direction]
 """The codes of the types, or None for all, and the direction."""
-Compact: TypeAlias = NDArray[np.integer[Any]]
+type Compact = NDArray[np.integer[Any]]
 
 MAX_BYTES = 256 * 2**20
 """Memory for the lists of a tenant. An entry takes eight bytes."""

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping, Sequence, Set
 from copy import copy
 from dataclasses import dataclass
 from operator import attrgetter
-from typing import Any, Literal, Self, TypeAlias
+from typing import Any, Literal, Self
 
 import numpy as np
 from numpy.typing import NDArray
@@ -28,10 +28,10 @@ from engine.model.state import NEVER, ItemState
 from memql.catalog.kinds import RULE_KIND, RUN_KIND
 from memql.types.plain_nodes import PLAIN_KIND
 
-Numbers: TypeAlias = NDArray[np.int64]
-Mask: TypeAlias = NDArray[np.bool_]
-Rows: TypeAlias = Numbers | slice
-StateValues: TypeAlias = dict[str, dict[int, float]]
+Numbers = NDArray[np.int64]
+Mask = NDArray[np.bool_]
+Rows = Numbers | slice
+type StateValues = dict[str, dict[int, float]]
 """Numbers that have no versions, such as recalls, by name and root."""
 
 _COLUMN_TYPES: Mapping[str, type[np.generic]] = {

@@ -124,7 +124,7 @@ class Scope:
         granted: Numbers = self._granted[mask[self._granted]]
         return granted
 
-    def for_owner(self, owner: str) -> "Scope":
+    def for_owner(self, owner: str) -> Scope:
         """Return a scope that has at least what this one has of an owner's items and the shared ones, and never more
         than this one. Its masks may be much cheaper."""
         return replace(self, principal=Principal(owner)) if self.principal.admin else self

@@ -12,7 +12,7 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 from threading import RLock, Timer
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 import numpy as np
 import numpy.typing as npt
@@ -51,7 +51,7 @@ from memql.catalog.kinds import KINDS
 
 log = structlog.get_logger(__name__)
 
-IdLookup: TypeAlias = Callable[[Sequence[int]], Sequence[str]]
+type IdLookup = Callable[[Sequence[int]], Sequence[str]]
 """Returns the public ids of roots, in their order."""
 
 _MAX_SINGLE_WRITES = 200

@@ -8,7 +8,6 @@ import struct
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from operator import attrgetter
-from typing import TypeAlias
 
 import numpy as np
 import numpy.typing as npt
@@ -29,7 +28,7 @@ from engine.model.events import (
 )
 from memql.catalog.catalog import Catalog
 
-Declaration: TypeAlias = KindDeclared | RelationKindDeclared | PropertyDeclared
+type Declaration = KindDeclared | RelationKindDeclared | PropertyDeclared
 
 PAGE_CACHE_BYTES_PER_ROW = 256
 """Bytes of the store's page cache per buffered relation: Ladybug keeps in it what a transaction has written.
@@ -80,7 +79,7 @@ class NodeRow:
     retired: bool
     values: dict[str, bool | int | float | str]
 
-    def without_content(self) -> "NodeRow":
+    def without_content(self) -> NodeRow:
         return replace(self, labels=(), erased=True, values={})
 
 

@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cache, lru_cache
 from pathlib import Path
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 import numpy as np
 import orjson
@@ -31,12 +31,12 @@ from engine.database.projections.texts.bm25 import COUNTED_OCCURRENCES
 from engine.database.projections.texts.terms import tokenize
 from engine.text.measures import count_names, question_share
 
-DenseIds: TypeAlias = NDArray[np.int64]
-Scores: TypeAlias = NDArray[np.float32]
-Mask: TypeAlias = NDArray[np.bool_]
-Spans: TypeAlias = NDArray[np.int64]
+DenseIds = NDArray[np.int64]
+Scores = NDArray[np.float32]
+Mask = NDArray[np.bool_]
+type Spans = NDArray[np.int64]
 """The first character of each passage, and the one after its last."""
-Hits: TypeAlias = tuple[DenseIds, Scores]
+Hits = tuple[DenseIds, Scores]
 """Dense ids and their BM25 scores, highest first; equal scores are ordered by dense id."""
 
 SHARED = 0

@@ -12,7 +12,6 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from operator import attrgetter
-from typing import TypeAlias
 
 import numpy as np
 from cachetools import LRUCache
@@ -43,9 +42,9 @@ class _Postings:
 
     last_dense: int = 0
     word_count: int = 0
-    dense_ids: "array[int]" = field(default_factory=lambda: array("q"))
-    lengths: "array[int]" = field(default_factory=lambda: array("q"))
-    by_word: dict[str, tuple["array[int]", "array[int]"]] = field(default_factory=dict)
+    dense_ids: array[int] = field(default_factory=lambda: array("q"))
+    lengths: array[int] = field(default_factory=lambda: array("q"))
+    by_word: dict[str, tuple[array[int], array[int]]] = field(default_factory=dict)
 
     def add(self, dense: int, words: Sequence[str]) -> None:
         for word, count in Counter(words).items():
@@ -57,9 +56,9 @@ class _Postings:
         self.word_count += len(words)
 
 
-KindProperty: TypeAlias = tuple[str, str]
+type KindProperty = tuple[str, str]
 """A kind, and the name of one of its properties."""
-DeadlineCheck: TypeAlias = Callable[[], None]
+type DeadlineCheck = Callable[[], None]
 """Called between two steps. Raises an exception to end the read."""
 
 

@@ -8,14 +8,14 @@ index of its own, whose `meta.json` overstates that number. The merge itself goe
 import shutil
 from concurrent.futures import ThreadPoolExecutor, wait
 from pathlib import Path
-from typing import Any, TypeAlias
+from typing import Any
 
 import orjson
 
 from engine.database.projections.contract import ProjectionError
 from engine.database.projections.texts.documents import WRITER_HEAP_BYTES, open_index
 
-Segment: TypeAlias = dict[str, Any]
+Segment = dict[str, Any]
 """An entry of `meta.json`."""
 
 REWRITE_FOLDER = "rewrite"

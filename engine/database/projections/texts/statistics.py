@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
-from typing import BinaryIO, NamedTuple, TypeAlias, TypeVar
+from typing import BinaryIO, NamedTuple, TypeVar
 
 import numpy as np
 from numpy.typing import NDArray
@@ -33,7 +33,7 @@ class CorpusSize(NamedTuple):
     words: int = 0
 
 
-AudienceSizes: TypeAlias = Mapping[int, CorpusSize]
+type AudienceSizes = Mapping[int, CorpusSize]
 
 
 @dataclass(frozen=True)
@@ -149,7 +149,7 @@ class TextTraits:
         return self._word_counts.take(dense_ids, mode="clip")
 
 
-def _extend(values: NDArray[Trait], length: int) -> NDArray[Trait]:
+def _extend[Trait: (np.int8, np.int32)](values: NDArray[Trait], length: int) -> NDArray[Trait]:
     return np.concatenate([values, np.zeros(length - len(values), values.dtype)])
 
 

@@ -5,7 +5,6 @@ search returns it once, with the score of the best one. A mask has for each dens
 """
 
 from collections.abc import Sequence
-from typing import TypeAlias
 
 import numpy as np
 from numpy.typing import NDArray
@@ -13,17 +12,17 @@ from numpy.typing import NDArray
 from engine.database.projections.columns.end_index import concatenate_ranges
 from engine.model.rounded_vectors import unpack_vectors
 
-DenseIds: TypeAlias = NDArray[np.int64]
-Offsets: TypeAlias = NDArray[np.intp]
-UnitVectors: TypeAlias = NDArray[np.float32]
+DenseIds = NDArray[np.int64]
+type Offsets = NDArray[np.intp]
+type UnitVectors = NDArray[np.float32]
 """Unit vectors, one per row."""
-Passages: TypeAlias = NDArray[np.int32]
+type Passages = NDArray[np.int32]
 """For each row, the number of the passage in its text, from 0, and its first character."""
-Query: TypeAlias = NDArray[np.float64]
+Query = NDArray[np.float64]
 """A unit vector in double precision."""
-Mask: TypeAlias = NDArray[np.bool_]
-Scores: TypeAlias = NDArray[np.float32]
-Hits: TypeAlias = tuple[DenseIds, Scores]
+Mask = NDArray[np.bool_]
+Scores = NDArray[np.float32]
+Hits = tuple[DenseIds, Scores]
 """Dense ids and their cosines with the query, highest first; equal cosines are ordered by dense id."""
 
 NO_HITS: Hits = (np.empty(0, np.int64), np.empty(0, np.float32))
@@ -63,7 +62,7 @@ class PackedRows:
         return products
 
 
-VectorRows: TypeAlias = UnitVectors | PackedRows
+type VectorRows = UnitVectors | PackedRows
 
 
 def _multiply(vectors: VectorRows, rows: slice | Offsets, queries: UnitVectors) -> Scores:

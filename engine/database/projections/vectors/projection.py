@@ -110,7 +110,7 @@ class VectorIndex(Projection):
             for space in self._spaces.values():
                 if space.is_resident:
                     space.snapshot.check_rows()
-        except (FileNotFoundError, StoreDamagedError):
+        except FileNotFoundError, StoreDamagedError:
             self.clear()
         else:
             self.position, self._is_loaded = position, True

@@ -10,7 +10,7 @@ import threading
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from pathlib import Path
-from typing import Generic, TypeVar
+from typing import TypeVar
 
 import numpy as np
 from numpy.typing import NDArray
@@ -34,7 +34,7 @@ _NO_IDS: DenseIds = np.empty(0, np.int64)
 Scalar = TypeVar("Scalar", bound=np.generic)
 
 
-class _GrowingArray(Generic[Scalar]):
+class _GrowingArray[Scalar: np.generic]:
     """An array that grows at its end. Readers keep views of the filled part, which is never written again."""
 
     def __init__(self, rows: NDArray[Scalar]) -> None:

@@ -64,7 +64,7 @@ class Table:
         self._lance: Any = lancedb.connect(path.parent).open_table(path.stem)
 
     @classmethod
-    def create(cls, path: Path, width: int, batches: Iterable[UnitVectors]) -> "Table":
+    def create(cls, path: Path, width: int, batches: Iterable[UnitVectors]) -> Table:
         """Create and index a table of these vectors."""
         lancedb, pa = import_libraries()
         columns = [pa.FixedSizeListArray.from_arrays(batch.astype(np.float16).ravel(), width) for batch in batches]

@@ -100,7 +100,7 @@ class VectorFile:
         self._is_checked = np.isin(dense_ids, erased)
         return dense_ids, roots, passages, erased
 
-    def append(self, dense_ids: DenseIds, roots: DenseIds, passages: Passages, vectors: UnitVectors) -> "VectorFile":
+    def append(self, dense_ids: DenseIds, roots: DenseIds, passages: Passages, vectors: UnitVectors) -> VectorFile:
         """Return the file that has these rows too: this one, or one of float32 if they can't be packed."""
         packed = pack_vectors(vectors) if self.state.is_packed else None
         if self.state.is_packed and packed is None:
@@ -115,7 +115,7 @@ class VectorFile:
         self._map()
         return self
 
-    def _unpack(self) -> "VectorFile":
+    def _unpack(self) -> VectorFile:
         """Return a file with the same rows in the same places, as float32. This one stays for its readers and for the
         last seal."""
         unpacked = VectorFile(self._folder, self._tenant, replace(self.state, is_packed=False))
@@ -189,7 +189,7 @@ class VectorFile:
     def _compute_checksums(self, rows: NDArray[np.uint8], offsets: Offsets, dense_ids: DenseIds) -> list[int]:
         """Return checksums that also fail for a row of another tenant, version or place."""
         seeds = (self._seed + offsets + 1_000_003 * dense_ids) & 0xFFFFFFFF
-        return list(map(zlib.crc32, rows[:, :-_CHECKSUM_BYTES], seeds.tolist()))
+        return list(map(zlib.crc32, rows[:, :-_CHECKSUM_BYTES], seeds.tolist(), strict=True))
 
     def _limit_memory(self, offsets: Offsets) -> None:
         if self.max_bytes is None or self._memory is None:

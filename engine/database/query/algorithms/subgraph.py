@@ -7,7 +7,7 @@ the weights of relations, and the edges for exactly the same nodes and relations
 import hashlib
 from dataclasses import dataclass
 from functools import cached_property
-from typing import TYPE_CHECKING, Literal, TypeAlias
+from typing import TYPE_CHECKING, Literal
 
 import numpy as np
 from numpy.typing import NDArray
@@ -30,8 +30,8 @@ from memql.types.plain_nodes import PLAIN_KIND
 if TYPE_CHECKING:
     import rustworkx
 
-Weights: TypeAlias = NDArray[np.float64]
-Merge: TypeAlias = Literal["lightest", "sum", "undirected sum"]
+Weights = NDArray[np.float64]
+Merge = Literal["lightest", "sum", "undirected sum"]
 """How the relations between two nodes become one edge. Only the last ignores directions and loops."""
 
 VISITS_PER_STEP = 2
@@ -58,7 +58,7 @@ class Edges:
         return self.node_count + len(self.rows)
 
     @cached_property
-    def directed(self) -> "rustworkx.PyDiGraph[int, float]":
+    def directed(self) -> rustworkx.PyDiGraph[int, float]:
         import rustworkx
 
         graph: rustworkx.PyDiGraph[int, float] = rustworkx.PyDiGraph()
@@ -67,7 +67,7 @@ class Edges:
         return graph
 
     @cached_property
-    def undirected(self) -> "rustworkx.PyGraph[int, float]":
+    def undirected(self) -> rustworkx.PyGraph[int, float]:
         import rustworkx
 
         graph: rustworkx.PyGraph[int, float] = rustworkx.PyGraph()

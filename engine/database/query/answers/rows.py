@@ -131,7 +131,7 @@ def _fit_rows(columns: Sequence[str], rows: Sequence[list[Any]]) -> list[list[An
         size += len(orjson.dumps(row).decode())
         if size > _MAX_ROW_CHARACTERS:
             break
-        fitting.append(list(map(clean_value, round_floats(row), columns)))
+        fitting.append(list(map(clean_value, round_floats(row), columns, strict=True)))
     if rows and not fitting:
         refuse_query(f"the first row has more than {_MAX_ROW_CHARACTERS:,} characters", "return less in each row")
     return fitting

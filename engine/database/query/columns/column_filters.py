@@ -8,7 +8,7 @@ rows are read. So a condition that uses columns only in part still saves reading
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
-from typing import Any, TypeAlias
+from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
@@ -60,7 +60,7 @@ class RowDecisions:
     is_undecided: Mask
 
 
-ColumnarCondition: TypeAlias = Callable[[Numbers], RowDecisions]
+type ColumnarCondition = Callable[[Numbers], RowDecisions]
 """Evaluates a condition for these dense ids."""
 
 
@@ -235,7 +235,7 @@ def evaluate_column(
     column: PropertyColumn,
     dense_ids: Numbers,
     predicate: Callable[[Datum], Truth],
-    text_results: "_TextResults | None" = None,
+    text_results: _TextResults | None = None,
 ) -> NDArray[np.int8]:
     """Return the `TRUTH_CODES` of a predicate for these versions. None of their values may be `NOT_STORED`."""
     text_results = text_results or _TextResults(None)
@@ -252,7 +252,7 @@ def evaluate_column(
     return results
 
 
-TextTest: TypeAlias = Callable[[Sequence[str]], Sequence[bool] | NDArray[np.bool_]]
+type TextTest = Callable[[Sequence[str]], Sequence[bool] | NDArray[np.bool_]]
 """Returns for each text whether it meets a condition."""
 
 

@@ -3,7 +3,6 @@
 from collections.abc import Callable, Sequence
 from functools import partial
 from itertools import chain
-from typing import TypeAlias
 
 import numpy as np
 
@@ -42,7 +41,7 @@ from memql.types.expression_types import NULL
 from memql.types.graph_values import NODE_PROPERTIES, RELATION_PROPERTIES, Datum
 from memql.types.plain_nodes import ACCESS_PROPERTIES, PLAIN_KIND, list_labels
 
-ColumnarValue: TypeAlias = Callable[[Batch], Column | None]
+type ColumnarValue = Callable[[Batch], Column | None]
 """Computes the column of an expression; None if this batch must be evaluated row by row."""
 
 _MAX_TEXT_CHARACTERS = 100

@@ -45,7 +45,7 @@ def read_fields(expression: ir.Expression, batch: Batch) -> list[Datum] | None:
             rights := read_fields(right, batch)
         ):
             is_uniform = {*map(type, lefts), *map(type, rights)} in ({int}, {str})
-            return list(map(eq if is_uniform else is_equal, lefts, rights))
+            return list(map(eq if is_uniform else is_equal, lefts, rights, strict=True))
     return None
 
 
@@ -80,7 +80,7 @@ def _read_digits(column: Column, name: str) -> list[Datum] | None:
         texts: list[Any] = list(map(dict.get, column.values, repeat(name)))
         if max(map(len, texts)) > _MAX_SAFE_DIGITS or not "".join(texts).encode().isdigit() or not all(texts):
             return None
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return None
     column.parsed_fields[name] = np.fromstring(" ".join(texts), np.int64, sep=" ")
     return list(column.parsed_fields[name].tolist())

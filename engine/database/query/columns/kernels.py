@@ -6,7 +6,7 @@ or lose precision. So it may also run for rows that the interpreter would skip.
 
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
-from typing import Any, TypeAlias
+from typing import Any
 
 import numpy as np
 
@@ -39,7 +39,7 @@ from engine.database.query.columns.column_filters import COMPARISONS
 from engine.database.query.columns.row_comparison import rank_texts
 from engine.database.query.lazy_values import LazyGraph
 
-Kernel: TypeAlias = Callable[..., Column | None]
+type Kernel = Callable[..., Column | None]
 """Takes a column for each operand."""
 
 _NUMBERS = (FLOAT, INTEGER)

@@ -10,7 +10,6 @@ import math
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import datetime
-from typing import TypeAlias
 
 from engine.database.projections.columns.properties import MAX_EXACT_INTEGER
 from engine.database.projections.graph import cypher
@@ -22,7 +21,7 @@ from memql.syntax import ast
 from memql.types.graph_values import Datum
 from memql.types.values import check_text, micros
 
-EngineValue: TypeAlias = bool | int | float | str | list[str]
+type EngineValue = bool | int | float | str | list[str]
 
 _PROPERTY_TYPES = {
     kind.name: {

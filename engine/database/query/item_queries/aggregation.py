@@ -7,7 +7,7 @@ no group. For other keys, null is a group of its own.
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import islice
-from typing import Literal, TypeAlias
+from typing import Literal
 
 import numpy as np
 
@@ -31,7 +31,7 @@ from memql.types.comparison import sort_key
 from memql.types.expression_types import ANY, Type
 from memql.types.graph_values import Datum
 
-PeriodUnit: TypeAlias = Literal["day", "week", "month"]
+type PeriodUnit = Literal["day", "week", "month"]
 _DAY = 86_400_000_000
 _WEEK_OFFSET = 3
 """Days from a Monday to 1 January 1970."""
@@ -72,7 +72,7 @@ class MentionKey:
     """Group by each entity that an item mentions. The key is a node."""
 
 
-GroupingKey: TypeAlias = ExpressionKey | ColumnKey | PeriodKey | StreamKey | MentionKey
+type GroupingKey = ExpressionKey | ColumnKey | PeriodKey | StreamKey | MentionKey
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,7 +6,7 @@ MemQL's own operators do the work, so that values, nulls and ties behave as in a
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Any, Literal, TypeAlias, TypeVar
+from typing import Any, Literal, TypeVar
 
 import numpy as np
 
@@ -74,7 +74,7 @@ def match_relations(view: ReadView, rows: Numbers, condition: Condition) -> Mask
     return run_or_refuse(work)
 
 
-TruthMasks: TypeAlias = tuple[Mask, Mask]
+type TruthMasks = tuple[Mask, Mask]
 """Where a condition is true, and where it is false; elsewhere it is null."""
 
 
@@ -142,7 +142,7 @@ def read_sort_keys(
     return _use_sort_columns(view, kinds, dense_ids, sort_keys, read)
 
 
-def _use_sort_columns(
+def _use_sort_columns[T](
     view: ReadView, kinds: Sequence[str], dense_ids: Numbers, sort_keys: Sequence[SortKey],
     use: Callable[[Sequence[Column], LazyGraph], T],
 ) -> T | Refusal:  # fmt: skip

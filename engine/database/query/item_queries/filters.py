@@ -9,7 +9,7 @@ MemQL.
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
-from typing import Literal, TypeAlias
+from typing import Literal
 
 import numpy as np
 
@@ -82,7 +82,7 @@ class InheritedFilter:
     """
 
     name: str
-    item_filter: "Filter"
+    item_filter: Filter
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,7 +95,7 @@ class RelationQuantifier:
     quantifier: Literal["some", "every", "none"]
     direction: Direction
     kinds: tuple[str, ...] | None
-    relation_filter: "Filter"
+    relation_filter: Filter
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,7 +103,7 @@ class OtherEndFilter:
     """Relations whose item at the other end satisfies a filter. `kinds` are those that can satisfy it; empty if any
     can."""
 
-    item_filter: "Filter"
+    item_filter: Filter
     kinds: tuple[str, ...] = ()
 
 
@@ -117,20 +117,20 @@ class ComputedFilter:
 
 @dataclass(frozen=True, slots=True)
 class And:
-    operands: tuple["Filter", ...]
+    operands: tuple[Filter, ...]
 
 
 @dataclass(frozen=True, slots=True)
 class Or:
-    operands: tuple["Filter", ...]
+    operands: tuple[Filter, ...]
 
 
 @dataclass(frozen=True, slots=True)
 class Not:
-    operand: "Filter"
+    operand: Filter
 
 
-Filter: TypeAlias = (
+Filter = (
     ExpressionFilter | StreamFilter | MentionFilter | MetadataValueFilter | InheritedFilter | RelationQuantifier
     | DerivedFilter | OtherEndFilter | ComputedFilter | And | Or | Not
 )  # fmt: skip

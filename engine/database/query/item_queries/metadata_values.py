@@ -5,7 +5,7 @@ metadata of different items need not have the same shape.
 """
 
 from collections.abc import Callable, Sequence
-from typing import Literal, TypeAlias
+from typing import Literal
 
 import numpy as np
 from numpy.typing import NDArray
@@ -25,7 +25,7 @@ from memql.list_index import ListIndex
 from memql.types.comparison import Truth, compare, is_equal, or_
 from memql.types.graph_values import Datum
 
-Operator: TypeAlias = Literal[
+Operator = Literal[
     "=", "<>", "<", "<=", ">", ">=", "IN", "STARTS WITH", "CONTAINS", "CONTAINS IGNORING CASE", "IS NULL"
 ]
 """The operand of IS NULL says whether the value has to be null, or must not be."""

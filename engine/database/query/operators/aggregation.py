@@ -154,7 +154,7 @@ class _AggregateValues:
                 return Values([self._function.compute(values) for values in lists])
             # A group without rows has no second argument either. Its result is null whatever the argument would be.
             second_values = self._second_values or [0] * len(lists)
-            return Values(list(map(self._function.compute, lists, second_values)))
+            return Values(list(map(self._function.compute, lists, second_values, strict=True)))
         except UndefinedResultError as error:
             raise evaluation_error(error, self._call.span) from None
 

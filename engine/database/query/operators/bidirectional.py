@@ -4,7 +4,7 @@ All pairs advance together, and those with the same start share the search from 
 """
 
 from collections.abc import Callable
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 import numpy as np
 
@@ -17,7 +17,7 @@ from engine.database.query.operators.distinct_ends import ChainEnds
 from engine.database.query.operators.neighbours import Steps
 from memql.syntax.ast import Repetition
 
-StepFinder: TypeAlias = Callable[[Numbers, Numbers], Steps]
+type StepFinder = Callable[[Numbers, Numbers], Steps]
 """Takes rows of the batch and their nodes, and returns the steps that a chain may take from there."""
 
 

@@ -6,7 +6,7 @@ differ in their first relations, and there are as many of them as it takes.
 """
 
 from collections.abc import Callable, Hashable
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 import numpy as np
 
@@ -17,9 +17,9 @@ from engine.database.query.execution import QueryExecution
 from engine.database.read.read_view import ReadView
 from memql.planner.operators import Expand
 
-ChainEnds: TypeAlias = tuple[Numbers, Numbers, Numbers]
+type ChainEnds = tuple[Numbers, Numbers, Numbers]
 """For chains of one length: the row of each, its last node, and a matrix of its relations."""
-StepFinder: TypeAlias = Callable[[Numbers, Numbers], tuple[Numbers, Numbers, Numbers]]
+type StepFinder = Callable[[Numbers, Numbers], tuple[Numbers, Numbers, Numbers]]
 """Takes rows and their nodes. Returns for each relation that may follow: its index in these, its number and its end."""
 
 

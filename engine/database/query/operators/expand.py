@@ -3,7 +3,6 @@
 from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from itertools import chain
-from typing import TypeAlias
 
 import numpy as np
 
@@ -34,7 +33,7 @@ from memql.optimizer.filter_pushdown import cannot_fail
 from memql.planner.operators import Expand, is_reversed
 from memql.syntax.ast import OPPOSITE_DIRECTIONS
 
-RowExtension: TypeAlias = tuple[Numbers, Mapping[ir.Variable, Column]]
+type RowExtension = tuple[Numbers, Mapping[ir.Variable, Column]]
 """Rows of a batch, which may repeat, and further columns for them."""
 _FIRST_CHAIN_ROWS = 128
 

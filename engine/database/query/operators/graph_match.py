@@ -32,7 +32,7 @@ class _Matches:
     def __len__(self) -> int:
         return len(next(iter(self.nodes.values())))
 
-    def take(self, rows: Numbers | slice) -> "_Matches":
+    def take(self, rows: Numbers | slice) -> _Matches:
         return _Matches(
             {variable: column[rows] for variable, column in self.nodes.items()},
             {variable: [column[rows] for column in columns] for variable, columns in self.relations.items()},

@@ -33,7 +33,7 @@ class Steps(NamedTuple):
     rows: Numbers
     ends: Numbers
 
-    def select(self, mask: Mask) -> "Steps":
+    def select(self, mask: Mask) -> Steps:
         if mask.all():
             return self
         places = np.flatnonzero(mask)

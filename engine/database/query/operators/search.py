@@ -53,7 +53,7 @@ def search_rows(
             yield from _search_batch(search, chunk, mask, row_filter)
 
 
-def _search_batch(search: "_SearchRun", batch: Batch, mask: Mask, row_filter: RowFilter | None) -> Iterator[Batch]:
+def _search_batch(search: _SearchRun, batch: Batch, mask: Mask, row_filter: RowFilter | None) -> Iterator[Batch]:
     """Join each row with the items found for it."""
     variable = search.operator.variable
     signals, execution = search.signals(batch), search.execution
@@ -68,7 +68,7 @@ def _search_batch(search: "_SearchRun", batch: Batch, mask: Mask, row_filter: Ro
             yield repeated.with_columns({variable: nodes, **_score_columns(search, ranking, len(dense_ids))})
 
 
-def _filter_for_row(search: "_SearchRun", batch: Batch, row: int, mask: Mask, row_filter: RowFilter) -> Mask:
+def _filter_for_row(search: _SearchRun, batch: Batch, row: int, mask: Mask, row_filter: RowFilter) -> Mask:
     """Return which of the candidates qualify for this row."""
     execution, variable = search.execution, search.operator.variable
     dense_ids = np.flatnonzero(mask)
@@ -78,7 +78,7 @@ def _filter_for_row(search: "_SearchRun", batch: Batch, row: int, mask: Mask, ro
     return _mask(execution, [dense_ids_of(part.columns[variable]) for part in row_filter(joined)])
 
 
-def _rank_rows(search: "_SearchRun", batches: Sequence[Batch]) -> Iterator[Batch]:
+def _rank_rows(search: _SearchRun, batches: Sequence[Batch]) -> Iterator[Batch]:
     """Rank rows that are already joined with an item, and keep those of the best items within the limit.
 
     Rows with the same signals are ranked together.
@@ -100,7 +100,7 @@ def _rank_rows(search: "_SearchRun", batches: Sequence[Batch]) -> Iterator[Batch
 
 
 def _rank_group(
-    search: "_SearchRun", signals: Sequence[SearchSignal], rows: Batch, dense_ids: Numbers
+    search: _SearchRun, signals: Sequence[SearchSignal], rows: Batch, dense_ids: Numbers
 ) -> Iterator[Batch]:
     ranking = search.rank(signals, _mask(search.execution, [dense_ids]), shared=False)
     rank_by_id = np.full(search.execution.view.scope.count, search.limit, np.int64)

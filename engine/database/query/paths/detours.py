@@ -8,7 +8,6 @@ import math
 from collections import defaultdict
 from collections.abc import Callable, Iterator
 from itertools import islice
-from typing import TypeAlias
 
 import numpy as np
 
@@ -26,10 +25,10 @@ from memql.planner import operators
 from memql.syntax.ast import OPPOSITE_DIRECTIONS
 from memql.types.graph_values import Datum, Path
 
-_Chain: TypeAlias = tuple[int, ...]
-_Level: TypeAlias = dict[int, set[int]]
+type _Chain = tuple[int, ...]
+type _Level = dict[int, set[int]]
 """Nodes from which walks lead to the end. Each walk is given by the bits of the `some` conditions that it meets."""
-_PlanRunner: TypeAlias = Callable[[operators.Operator, Batch], Iterator[Batch]]
+type _PlanRunner = Callable[[operators.Operator, Batch], Iterator[Batch]]
 _PATHS_PER_TEST = 64
 _LIMIT_HINT = "WHERE makes the search try longer paths: limit their length, as in *..6, or filter after WITH"
 

@@ -7,7 +7,7 @@ recorded.
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
-from typing import Literal, TypeAlias
+from typing import Literal
 
 import numpy as np
 from numpy.typing import NDArray
@@ -23,7 +23,7 @@ from memql.planner.operators import PathSearch
 from memql.planner.path_routes import RouteStep
 from memql.types.expression_types import BOOLEAN
 
-Retention: TypeAlias = Literal["one", "shortest", "all"]
+Retention = Literal["one", "shortest", "all"]
 """The transitions recorded per search state: one on a shortest path, all on shortest paths, or all."""
 MAX_SEARCH_STATES = 2**26
 """Search states per search. Their lookup table spans a quarter of a gigabyte of addresses, but only used pages are
@@ -76,7 +76,7 @@ class PathEnds:
     states: Numbers
     final_states: Numbers
 
-    def filter(self, mask: Mask) -> "PathEnds":
+    def filter(self, mask: Mask) -> PathEnds:
         return PathEnds(self.states[mask], self.final_states[mask])
 
 
@@ -233,7 +233,7 @@ class OutwardSearch:
         return PathEnds(ends.states[selection], ends.final_states[selection])
 
 
-Matrix: TypeAlias = NDArray[np.int64]
+type Matrix = NDArray[np.int64]
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,7 +1,6 @@
 """Select paths: those that a selector takes of all paths between two nodes, and those that visit no node twice."""
 
 from collections.abc import Callable, Iterator
-from typing import TypeAlias
 
 import numpy as np
 
@@ -13,7 +12,7 @@ from engine.database.query.operators.expand import roots_of
 from memql.planner.operators import AcyclicFilter, PathSelection
 from memql.syntax.ast import Selector
 
-SubplanRunner: TypeAlias = Callable[[Batch], tuple[list[Batch], Numbers]]
+type SubplanRunner = Callable[[Batch], tuple[list[Batch], Numbers]]
 """Runs a subplan for the rows of a batch. Returns its batches, and the input row of each of their rows."""
 
 

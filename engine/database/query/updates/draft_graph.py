@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from copy import copy
 from dataclasses import dataclass, replace
 from datetime import datetime
-from typing import Any, TypeAlias, TypeVar
+from typing import Any, TypeVar
 from weakref import WeakValueDictionary
 
 import numpy as np
@@ -25,7 +25,7 @@ from memql.types.graph_values import Change, Datum, Node, Path, Relation
 from memql.types.plain_nodes import PLAIN_KIND
 from memql.types.values import FOREVER
 
-Entity: TypeAlias = Node | Relation
+Entity = Node | Relation
 E = TypeVar("E", Node, Relation)
 
 

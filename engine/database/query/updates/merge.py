@@ -5,7 +5,7 @@ another writer has created it meanwhile.
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 import numpy as np
 
@@ -21,7 +21,7 @@ from memql.types.comparison import is_equal
 from memql.types.graph_values import Datum, Node, Relation, entity_property
 from memql.types.plain_nodes import list_labels
 
-Bindings: TypeAlias = dict[Variable, Datum]
+type Bindings = dict[Variable, Datum]
 
 
 class MergeInput(NamedTuple):

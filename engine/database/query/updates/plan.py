@@ -45,7 +45,7 @@ class RowBatch(NamedTuple):
     rows: list[Bindings]
     read_at: int
 
-    def take(self, start: int, count: int) -> "RowBatch":
+    def take(self, start: int, count: int) -> RowBatch:
         return RowBatch(self.rows[start : start + count], self.read_at)
 
 

@@ -113,7 +113,7 @@ def _read_rows(statement: WriteStatement, view: ReadView) -> tuple[RowBatch, int
     return unwrap(run_or_refuse(lambda: read_transaction_rows(statement.create_execution(view), statement.compiled)))
 
 
-def _fit_batch(batch: RowBatch, run: Callable[[RowBatch], T]) -> tuple[int, T]:
+def _fit_batch[T](batch: RowBatch, run: Callable[[RowBatch], T]) -> tuple[int, T]:
     """Run the rows, or as many of the first ones as the limits allow. Return their number and the result."""
     while True:
         try:

@@ -6,7 +6,6 @@ predicate that has one at a time. Its property `exclusivity` makes exceptions.
 
 from collections.abc import Iterator, Mapping
 from datetime import datetime
-from typing import TypeAlias
 
 from engine.database.write.decide.decision import DecisionView
 from engine.model.events import ItemRecorded
@@ -16,7 +15,7 @@ from engine.text.facts.changes import is_address, is_region
 from memql.catalog.predicates import HOLDER_EXCLUSIVITIES, OPPOSITES
 from memql.types.values import Value
 
-Claim: TypeAlias = Mapping[str, Value]
+Claim = Mapping[str, Value]
 """The properties of a fact."""
 
 

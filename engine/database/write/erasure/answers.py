@@ -1,7 +1,6 @@
 """Find the answers that may repeat what an erasure removes. Forgotten ones count too: their history has their text."""
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from typing import TypeAlias
 
 import numpy as np
 
@@ -19,7 +18,7 @@ _TEXTS = ("question", "content")
 _MIN_QUOTED_CHARACTERS = 20
 """Shorter messages, such as "yes", are part of many texts that don't quote them."""
 
-_QueryTest: TypeAlias = Callable[[AnswerQuery, ItemState], bool]
+type _QueryTest = Callable[[AnswerQuery, ItemState], bool]
 """Whether a query has read something erased at a version of a node."""
 
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Literal, NamedTuple, TypeAlias
+from typing import Literal, NamedTuple
 
 from engine.database.projections.columns.version_columns import Numbers
 from engine.model.principal import Principal
@@ -11,7 +11,7 @@ from engine.model.state import ItemState
 from memql.catalog.kinds import ANSWER_KIND
 from memql.types.values import Value
 
-ErasureCause: TypeAlias = Literal["selected", "in_stream", "derived", "unnamed"]
+type ErasureCause = Literal["selected", "in_stream", "derived", "unnamed"]
 """Why an item is erased: it was selected, its stream was, all of its sources are erased, or it is an entity that no
 remaining text names."""
 

@@ -85,7 +85,7 @@ class Call:
     def names(self, identifier: str) -> bool:
         return has_identifier(f"{self.stored.arguments}\n{self.stored.result or ''}", identifier)
 
-    def completes(self, earlier: "Call") -> bool:
+    def completes(self, earlier: Call) -> bool:
         """Return whether it has done what an earlier call only previewed or tried."""
         is_done = self.stored.result is not None and not (self.stored.has_failed or self.is_preview)
         if not is_done or self.stored.tool != earlier.stored.tool or self.item.root <= earlier.item.root:

@@ -8,7 +8,6 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
 from itertools import chain, zip_longest
-from typing import TypeAlias
 
 import numpy as np
 
@@ -35,7 +34,7 @@ _FURTHER_PARTS = 8
 """Scores tell less apart further down, so more of the next parts share the room."""
 _MIN_BYTES_PER_SECTION = 5
 
-_PartName: TypeAlias = tuple[int, tuple[str, ...]]
+type _PartName = tuple[int, tuple[str, ...]]
 """The root of a document's stream, and some headings in it."""
 
 

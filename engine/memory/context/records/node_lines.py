@@ -83,7 +83,7 @@ class _Row:
         names = ", ".join(neighbour.text for neighbour in self.neighbours)
         return f"{self.field}: {names}{_format_rest(self.count - len(self.neighbours))}"
 
-    def cut(self, count: int) -> "_Row":
+    def cut(self, count: int) -> _Row:
         return replace(self, neighbours=self.neighbours[:count])
 
 

@@ -10,7 +10,6 @@ from difflib import SequenceMatcher
 from functools import cache
 from itertools import pairwise
 from pathlib import Path
-from typing import TypeAlias
 
 from engine.memory.context.messages import Sentence, find_terms
 from engine.memory.context.statements.statement import SCOPED_KINDS
@@ -37,7 +36,7 @@ _CUES |= {"changes": CHANGE, "giving up": GIVING_UP, "addition": ALSO, "prohibit
 _REACH = 3
 """Words after a cue that it may be about."""
 
-ReadVector: TypeAlias = Callable[[Sentence], Vector]
+type ReadVector = Callable[[Sentence], Vector]
 """Returns a unit vector of the embedder for which the weights were fitted."""
 
 

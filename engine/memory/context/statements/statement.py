@@ -2,7 +2,6 @@
 
 from collections.abc import Callable, Collection
 from dataclasses import dataclass, field
-from typing import TypeAlias
 
 from engine.memory.context.messages import Message, Sentence
 from engine.text.labels.labels import Act, Subject
@@ -11,7 +10,7 @@ KINDS = Act.HEALTH, Act.INSTRUCTION, Act.DECISION, Act.TASTE, Act.ABOUT, Act.GOA
 SCOPED_KINDS = Act.INSTRUCTION, Act.DECISION
 OTHER_TOPIC, GIVEN_UP = "other", "given_up"
 
-FindNeighbour: TypeAlias = Callable[[Message, bool], Message | None]
+type FindNeighbour = Callable[[Message, bool], Message | None]
 """Returns the message before one in its conversation, or with True the one after it."""
 
 

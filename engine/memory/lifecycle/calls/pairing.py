@@ -51,7 +51,7 @@ def read_call_message(event: ItemState) -> CallMessage | None:
         return None
     try:
         message: Any = json.loads(payload)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
     if not isinstance(message, dict):
         return None

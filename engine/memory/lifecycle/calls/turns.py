@@ -24,7 +24,7 @@ class Turn:
     has_open_secret: bool = False
     """Whether a message that is kept out of memory has no reply yet."""
 
-    def after(self, event: ItemState) -> "Turn":
+    def after(self, event: ItemState) -> Turn:
         """Return the turn that holds once this event has come."""
         if not is_from_person(event):
             return replace(self, is_off_record=self.is_off_record or is_kept_out(event), has_open_secret=False)

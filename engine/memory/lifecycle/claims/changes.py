@@ -32,7 +32,7 @@ class Changes:
     def __len__(self) -> int:
         return sum(len(getattr(self, part.name)) for part in fields(self))
 
-    def split(self, size: int) -> Iterator["Changes"]:
+    def split(self, size: int) -> Iterator[Changes]:
         """Yield parts with up to so many members of each set."""
         members = {part.name: sorted(getattr(self, part.name)) for part in fields(self)}
         for first in range(0, max(map(len, members.values())), size):

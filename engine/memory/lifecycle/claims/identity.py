@@ -7,7 +7,6 @@ Nothing is merged by similarity.
 
 from collections.abc import Iterator
 from functools import cache
-from typing import TypeAlias
 
 from engine.database.read.node_names import NameTable
 from engine.memory.lifecycle.claims.named_nodes import NodeLookup, exists
@@ -18,7 +17,7 @@ from engine.model.state import ItemState
 from engine.text.names.identity import create_identity_key
 from memql.catalog.extraction_rules import find_audience
 
-Target: TypeAlias = int | str
+Target = int | str
 """The root of a node, or the key of a thing that has none yet."""
 
 

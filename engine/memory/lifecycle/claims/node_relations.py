@@ -30,7 +30,7 @@ class Side(NamedTuple):
     type: str
     direction: Literal["out", "in"]
 
-    def face(self, other: int) -> "Side":
+    def face(self, other: int) -> Side:
         return Side(other, self.type, "in" if self.direction == "out" else "out")
 
 

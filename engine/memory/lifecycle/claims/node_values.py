@@ -5,7 +5,6 @@ give, and is then remembered in the weights of the links.
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import TypeAlias
 
 import numpy as np
 
@@ -46,7 +45,7 @@ EMPTIED_REASON = "no text tells it any more"
 _MAX_NEW_LINKS = 1_000
 """In one record. The others follow in the next."""
 
-_Slot: TypeAlias = tuple[str, Value]
+type _Slot = tuple[str, Value]
 """What people may decide: a property with None, or a member of a list."""
 
 

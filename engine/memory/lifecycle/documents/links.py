@@ -159,7 +159,7 @@ class LinkChecker:
         return [BrokenLink(name, is_ambiguous=count > 1) for name, count in counts.items() if count != 1]
 
     @cached_property
-    def _linker(self) -> "_Linker":
+    def _linker(self) -> _Linker:
         return _Linker(self._view, analyze_documents(self._view, "link index", self._index_documents))
 
     def _index_documents(self, streams: Iterator[ItemState]) -> LinkIndex:

@@ -154,14 +154,14 @@ def _choose_entities(view: ReadView, key: GroupKey, facts: Sequence[ItemState], 
     return _interleave(named, list(map(_describe_entity, view.items(of_facts.tolist()))))[:MAX_KNOWN_ENTITIES]
 
 
-def _rank_by_words(texts: dict[Known, str], stems: set[str]) -> list[Known]:
+def _rank_by_words[Known](texts: dict[Known, str], stems: set[str]) -> list[Known]:
     """Return those whose texts have some of the stems, the best first. A stem counts less if many have it."""
     shared = {known: find_stems(text) & stems for known, text in texts.items()}
     counts = Counter(stem for each in shared.values() for stem in each)
     return sorted(filter(shared.get, shared), key=lambda known: -sum(1 / counts[it] for it in sorted(shared[known])))
 
 
-def _interleave(*rankings: Sequence[Known]) -> list[Known]:
+def _interleave[Known](*rankings: Sequence[Known]) -> list[Known]:
     return list(dict.fromkeys(each for row in zip_longest(*rankings) for each in row if each is not None))
 
 

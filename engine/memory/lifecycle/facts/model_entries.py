@@ -194,7 +194,7 @@ def _plan_reading(view: ReadView, memory: ItemState, reading: Reading) -> Iterat
     yield Curate(statement=READING_STATEMENT, read_at=view.position, read=(memory.id,), steps=(step,))
 
 
-def _move(entry: Entry, content: str, turn: Turn) -> Entry | None:
+def _move[Entry: (AmountEntry, PlanEntry)](entry: Entry, content: str, turn: Turn) -> Entry | None:
     """Return an entry at its characters in a memory that may have lost sentences; None if it has lost this one."""
     start = entry.start if turn.text.text == content else turn.text.text.find(content[entry.start : entry.end])
     return entry.model_copy(update={"start": start, "end": start + entry.end - entry.start}) if start >= 0 else None
@@ -212,7 +212,7 @@ def _count_shared_words(entry: PlanEntry, title: str) -> int:
     return len(find_stems(entry.title) & find_stems(title))
 
 
-def _align(
+def _align[Entry: (AmountEntry, PlanEntry), Detail](
     turn: Turn, entries: Sequence[Entry], mentions: Sequence[tuple[int, Detail]], fit: Callable[[Entry, Detail], int]
 ) -> list[Entry]:
     """Return the entries with distinct first characters: that of the mention in its sentence that fits each best, or

@@ -9,14 +9,14 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import combinations
-from typing import Any, TypeAlias
+from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
 
-Numbers: TypeAlias = NDArray[np.int64]
-Weights: TypeAlias = NDArray[np.float64]
-Vectors: TypeAlias = NDArray[np.float32]
+Numbers = NDArray[np.int64]
+Weights = NDArray[np.float64]
+type Vectors = NDArray[np.float32]
 
 _NEIGHBOURS = 10
 """Nearest neighbours of a memory. With more, themes run into each other; with fewer, they fall apart."""

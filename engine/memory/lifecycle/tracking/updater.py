@@ -4,7 +4,6 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import TypeAlias
 
 import numpy as np
 import structlog
@@ -39,7 +38,7 @@ _COMMANDS_PER_TURN, _MAX_ATTEMPTS = 32, 3
 _CHANGED_CODES = ("CHANGED", "VERSION_CHANGED", "EXTERNAL_KEY_TAKEN", "ERASED")
 """Refusals because somebody else has written meanwhile."""
 
-_Concerned: TypeAlias = defaultdict[str, list[int]]
+type _Concerned = defaultdict[str, list[int]]
 """The versions of the memories that may concern each sort."""
 
 

@@ -1,7 +1,6 @@
 """All background work on the contents of one tenant: consolidation, facts, attachments, insights and more."""
 
 from collections.abc import Iterator, Sequence
-from typing import TypeAlias
 
 from engine.database.journal.record_log import NOT_OWNER
 from engine.database.tenant_interface import TenantInterface
@@ -22,7 +21,7 @@ from engine.openai_api.attachment_reader import AttachmentReader
 from engine.runtime.refusals import RefusedError
 from engine.runtime.worker import WorkerStatus
 
-_LifecycleWorker: TypeAlias = (
+type _LifecycleWorker = (
     ConsolidationWorker | FactWorker | InsightWorker | VectorWorker | RetentionWorker | UsageWorker | AttachmentWorker
     | RereadingWorker | MentionWorker | FillingWorker
 )  # fmt: skip

@@ -37,7 +37,7 @@ class Text:
         return find_author_name(self.event) or ""
 
     @cached_property
-    def sentences(self) -> Sequence["Sentence"]:
+    def sentences(self) -> Sequence[Sentence]:
         content = clean_content(self.event)
         text = blank_control_characters(content.text)
         return [

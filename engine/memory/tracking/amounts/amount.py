@@ -5,13 +5,13 @@ from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import date, datetime
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from engine.memory.tracking.amounts.kinds import find_kinds, find_stems, stem
 from engine.memory.tracking.quantities import UNKNOWN_CURRENCY, is_currency
 from engine.memory.tracking.turns import Source
 
-Period: TypeAlias = Literal["day", "week", "month", "year"]
+Period = Literal["day", "week", "month", "year"]
 
 
 @dataclass(frozen=True, slots=True)

@@ -27,7 +27,7 @@ class Matter:
     def __bool__(self) -> bool:
         return bool(self.terms)
 
-    def spell_out(self, other: "Matter") -> "Matter":
+    def spell_out(self, other: Matter) -> Matter:
         """Return this matter with the words of the other in place of their initials: "PE kit"."""
         for first, second in other.pairs:
             if (initials := first[0] + second[0]) in self.terms - other.terms and first in other.terms:
@@ -35,7 +35,7 @@ class Matter:
                 return Matter(self.text, terms, core, [each for each in self.pairs if initials not in each])
         return self
 
-    def conflicts_with(self, other: "Matter") -> bool:
+    def conflicts_with(self, other: Matter) -> bool:
         """Return whether each names another thing of the same sort: "pet insurance" and "car insurance", or "dog
         food" and "dog bed"."""
         return any(

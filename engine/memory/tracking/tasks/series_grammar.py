@@ -5,7 +5,6 @@ import re
 from collections.abc import Iterable, Sequence
 from datetime import date, datetime, time, timedelta, tzinfo
 from itertools import groupby, pairwise, product
-from typing import TypeAlias
 
 from dateutil.relativedelta import relativedelta
 
@@ -19,8 +18,8 @@ from engine.text.english.times import MONTHS, WEEKDAYS
 from engine.text.passages import Span
 from engine.text.time_expressions import find_time_expressions, to_datetime
 
-_Rule: TypeAlias = dict[str, str | Sequence[int] | Sequence[str]]
-Series: TypeAlias = tuple[Due, list[Span]]
+type _Rule = dict[str, str | Sequence[int] | Sequence[str]]
+Series = tuple[Due, list[Span]]
 """A rule that holds from a day on, and the words of time that change no occurrence, such as "after lunch"."""
 
 _STEPS = {

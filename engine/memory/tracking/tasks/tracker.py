@@ -8,7 +8,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from math import inf
-from typing import Literal, NamedTuple, TypeAlias
+from typing import Literal, NamedTuple
 from weakref import WeakKeyDictionary
 
 from engine.memory.tracking.readings import DoubtEntry, PlanEntry
@@ -25,7 +25,7 @@ from engine.text.english import tasks as english
 from engine.text.folding import fold
 from engine.text.labels.labels import Act
 
-Status: TypeAlias = Literal["open", "done", "abandoned"]
+Status = Literal["open", "done", "abandoned"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,9 +54,9 @@ class Ending(NamedTuple):
     status: Status
 
 
-Endings: TypeAlias = Mapping[tuple[int, int, int], Ending]
+type Endings = Mapping[tuple[int, int, int], Ending]
 """By the `sequence` of the turn and the character at which a task begins, and its occurrence."""
-FindStored: TypeAlias = Callable[[Source], ItemState | None]
+type FindStored = Callable[[Source], ItemState | None]
 """It returns the first version of the first task that these very words have given."""
 
 _MAX_CHARACTERS = 4_000
@@ -185,7 +185,7 @@ class _Entry:
         return is_told and -_DAYS_TO_REPORT <= self.count_days_left(turn) <= 0
 
 
-_Matches: TypeAlias = tuple[Certainty, Mapping[_Entry, float]]
+type _Matches = tuple[Certainty, Mapping[_Entry, float]]
 """The tasks that a report may be about, each with the evidence for it."""
 
 

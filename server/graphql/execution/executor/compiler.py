@@ -23,7 +23,7 @@ what graphql-core would return without an error, or raises.
 import itertools
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 from graphql import (
     FieldNode,
@@ -49,8 +49,8 @@ from server.graphql.execution.executor.shapes import UncompilableError, field_so
 from server.graphql.execution.field_access import FieldReader
 from server.graphql.execution.selection import Path
 
-CompiledFunction: TypeAlias = Callable[[Any], Any]
-FieldWithVariables: TypeAlias = tuple[GraphQLField, FieldNode]
+CompiledFunction = Callable[[Any], Any]
+type FieldWithVariables = tuple[GraphQLField, FieldNode]
 """A field and its node, whose arguments contain variables: each execution has to validate them."""
 
 MAX_FIELDS = 2_000

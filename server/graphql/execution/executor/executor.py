@@ -141,7 +141,7 @@ class CompilingExecutor(StrawberryGraphQLCoreExecutionContext):
             return _await_and_merge(grouped_field_set, compiled_values, other_values)
         return _merge(grouped_field_set, compiled_values, other_values)
 
-    def build_per_event_executor(self, payload: Any) -> "CompilingExecutor":
+    def build_per_event_executor(self, payload: Any) -> CompilingExecutor:
         """Return the executor for one event of a subscription.
 
         Each event has node lists of its own. The caches that are keyed by them start empty, or they would grow for as
@@ -209,7 +209,7 @@ class CompilingExecutor(StrawberryGraphQLCoreExecutionContext):
         )
         try:
             return compile_part(operation, *arguments)
-        except (UncompilableError, RecursionError):
+        except UncompilableError, RecursionError:
             return None
 
     def _root_call(

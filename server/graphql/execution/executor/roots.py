@@ -8,14 +8,14 @@ import inspect
 from collections.abc import Callable, Coroutine
 from enum import Enum
 from types import NoneType
-from typing import Any, TypeAlias
+from typing import Any
 
 from graphql import FieldNode, GraphQLField, GraphQLObjectType, GraphQLResolveInfo, get_named_type, is_input_object_type
 from graphql.execution.values import VariableValues, get_argument_values
 from strawberry.types.arguments import convert_arguments
 from strawberry.types.field import StrawberryField
 
-RootCall: TypeAlias = tuple[GraphQLField, Callable[[GraphQLResolveInfo[Any]], Coroutine[Any, Any, Any]]]
+RootCall = tuple[GraphQLField, Callable[[GraphQLResolveInfo[Any]], Coroutine[Any, Any, Any]]]
 """A field of Query, and a function that calls its resolver."""
 
 _IMMUTABLE_TYPES = (str, int, float, bool, NoneType, Enum)

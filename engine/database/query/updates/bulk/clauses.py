@@ -7,7 +7,7 @@ relations are therefore only collected.
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from itertools import chain, repeat
-from typing import NamedTuple, TypeAlias, cast
+from typing import NamedTuple, cast
 
 import numpy as np
 
@@ -41,7 +41,7 @@ from memql.types.graph_values import Datum, Node, Relation, entity_property
 from memql.types.plain_nodes import ACCESS_PROPERTIES, PLAIN_KIND
 from memql.types.values import FOREVER, is_identical
 
-Target: TypeAlias = NewRow | Entity
+Target = NewRow | Entity
 _KEY_TYPES = frozenset({str, int, float, bool})
 """Values of these types are stored as they are given."""
 

@@ -2,7 +2,6 @@
 
 from collections.abc import Iterable, Mapping
 from itertools import chain, repeat
-from typing import TypeAlias
 
 import orjson
 
@@ -17,7 +16,7 @@ from memql.catalog.kinds import COMMON_PROPERTIES
 from memql.types.graph_values import Datum
 from memql.types.values import ValueMismatch, are_valid_scalars, convert_value
 
-Properties: TypeAlias = dict[str, Datum]
+type Properties = dict[str, Datum]
 
 _SCALAR_TYPES = frozenset({str, int, float, bool, type(None)})
 _MAX_JSON_GROWTH = 8

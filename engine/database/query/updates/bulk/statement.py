@@ -57,7 +57,7 @@ def draft_in_bulk(
         # A repeated request runs row by row, which would give the same random numbers to other properties.
         require(compiled.plan is operator or not runner.assignments or graph.random.draw_count == draw_count)
         read_ids, read_versions = _list_reads(graph, runner, batch.select(used_variables(operator)))
-    except (NeedsSingleRowsError, RefusedError, EvaluationError, UndefinedResultError):
+    except NeedsSingleRowsError, RefusedError, EvaluationError, UndefinedResultError:
         graph.random.draw_count = draw_count
         return None
 
@@ -117,7 +117,9 @@ def _list_reads(graph: DraftGraph, runner: BulkRunner, batch: Batch) -> tuple[se
 
 def _bind_variables(graph: DraftGraph, batch: Batch, runner: BulkRunner, ids: Iterable[str]) -> Batch:
     """Return the rows with the variables of the clauses. New nodes and relations have no state yet."""
-    entities: dict[Target, Entity] = dict(zip(runner.rows, map(_create_entity, runner.rows, ids), strict=True))
+    entities: dict[Target, Entity] = dict(
+        zip(runner.rows, map(_create_entity, runner.rows, ids, strict=False), strict=True)
+    )
     columns = {
         variable: Values([entities.get(target, target) for target in targets])
         for variable, targets in runner.bindings.items()
