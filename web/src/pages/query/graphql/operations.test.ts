@@ -5,7 +5,8 @@ test("an operation is recognized behind its fragments", () => {
   const document = "fragment F on Memory { text } mutation Forget { forgetItem { __typename } }";
   expect(parseOperation(document)).toEqual({ type: "mutation", name: "Forget" });
   expect(parseOperation("{ me { principal } }")).toEqual({ type: "query", name: undefined });
-  expect(parseOperation("{ me {\n } }")).toEqual({ problem: expect.stringContaining("Line 2") });
+  expect(parseOperation("{ me { } }")).toEqual({ type: "query", name: undefined });
+  expect(parseOperation("{ me {\n ) }")).toEqual({ problem: expect.stringContaining("Line 2") });
 });
 
 test("variables are a JSON object", () => {
