@@ -22,6 +22,9 @@ WITHHELD_STATE = "tombstone_2_withheld"
 LEFT_STATE = "tombstone_3_left"
 """It is 1 for an erased claim whose value stays in its node, and for a shared node that stays although its owner was
 erased. The content that told this is gone, and a repeated request has to name the node again."""
+EARLIER_LIFE_STATE = "tombstone_3_earlier_life"
+"""For an item that was erased because a selected one had its key, the digest of that one's ID. The key is gone, and a
+repeated request has to name what is left of both."""
 _DIGEST_BYTES = 5
 
 
@@ -43,6 +46,11 @@ def digest_stream(stream: ItemRecorded | ItemState) -> float:
 
 def digest_stream_key(owner: str, domain: str, key: Value) -> float:
     return _digest(owner, domain, key)
+
+
+def digest_id(item: ItemState) -> float:
+    """Return a number that stands for an item. Unlike its root, it is the same after an export or a split."""
+    return _digest(item.id)
 
 
 def take_fingerprint(stream: float, message: Mapping[str, Value]) -> Fingerprint:

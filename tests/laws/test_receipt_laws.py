@@ -186,7 +186,7 @@ def server():
 
 @pytest.mark.parametrize("partitions", [None, 2])
 def test_erased_words_are_gone_or_named(server, partitions):
-    for seed in list_seeds(10):
+    for seed in list_seeds(10, failed=[1_960_007] if partitions is None else []):
         with open_tenant(server[1], partitions) as db:
             db.apply_typedefs(TYPES)
             story = Story(f"{seed} {partitions}", db, server[0])

@@ -29,14 +29,17 @@ from engine.model.events import (
 )
 from engine.model.principal import RETENTION_ID, Principal
 from engine.model.retained_items import Retention
+from engine.model.state import ItemState
 from engine.model.tombstones import (
     CONTENT_STATE,
+    EARLIER_LIFE_STATE,
     FICTIONAL_STATE,
     IDENTITY_STATE,
     KEPT_OUT_STATE,
     LEFT_STATE,
     STREAM_STATE,
     WITHHELD_STATE,
+    digest_id,
     digest_stream,
     leaves_tombstone,
     take_fingerprint,
@@ -172,6 +175,8 @@ def _create_tombstones(
         values[WITHHELD_STATE][root] = 1.0
     for root in plan.marked if plan.erased else ():
         values[LEFT_STATE][root] = 1.0
+    for root, later in _find_successors(data, plan).items():
+        values[EARLIER_LIFE_STATE][root] = digest_id(later)
     if not (command.owner or command.allow_resending):
         erased = {each.item.root: each.item for each in plan.erased}
         events = [item for item in erased.values() if item.kind == "Event"]
@@ -185,6 +190,13 @@ def _create_tombstones(
             if not (stream.retired or read_document_details(stream)):  # A cleared one could be sent again before.
                 values[STREAM_STATE][stream.root] = digest_stream(stream)
     return [StateFolded({name: tuple(pairs.items()) for name, pairs in values.items()}, {})] if values else []
+
+
+def _find_successors(data: StoredItems, plan: ErasurePlan) -> dict[int, ItemState]:
+    """Return the earlier lives that the plan erases, each with the item that the command has named."""
+    origins = {each.item.root: each.origin for each in plan.erased if each.cause == "selected" and each.origin}
+    named_items = data.items(set(origins.values()))
+    return {root: named_items[origin] for root, origin in origins.items()}
 
 
 def _record_marks(data: StoredItems, plan: ErasurePlan) -> Iterator[tuple[str, int, float]]:

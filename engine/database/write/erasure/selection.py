@@ -20,6 +20,7 @@ from engine.model.permissions import may_erase
 from engine.model.principal import RETENTION_ID, Principal
 from engine.model.references import DOMAINS
 from engine.model.state import NEVER, ItemState
+from engine.model.tombstones import EARLIER_LIFE_STATE, digest_id
 from engine.runtime.refusals import RefusedError
 from memql.errors import forbidden, invalid, not_found
 
@@ -143,7 +144,7 @@ class _EarlierLives:
 
     def find(self, items: Sequence[ItemState]) -> dict[int, int]:
         """Return the roots of the earlier lives of these items, oldest first, each with the root of its item."""
-        origins = find_earlier_nodes(self._data, items)
+        origins = self._find_erased(items) | find_earlier_nodes(self._data, items)
         sections: defaultdict[int, list[ItemState]] = defaultdict(list)
         messages: defaultdict[int, list[ItemState]] = defaultdict(list)
         for item in items:
@@ -158,6 +159,12 @@ class _EarlierLives:
         for root, stream in self._data.items(sections).items():
             origins.update(self._find_copies(sections[root], [root, *self._find_predecessors(stream)]))
         return {root: origins[root] for root in sorted(origins.keys() - {item.root for item in items})}
+
+    def _find_erased(self, items: Sequence[ItemState]) -> dict[int, int]:
+        """Return the lives that an earlier request for one of these items has erased, each with the root of that."""
+        marks = self._data.columns.state.get(EARLIER_LIFE_STATE, {})
+        by_digest = {digest_id(item): item.root for item in items}
+        return {root: by_digest[digest] for root, digest in marks.items() if digest in by_digest}
 
     def _find_predecessors(self, item: ItemState) -> set[int]:
         """Return the ended items that had the key of this one or, of a document, its file under another key."""
