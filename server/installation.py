@@ -18,7 +18,7 @@ EXTRAS: Mapping[str, Mapping[str, str]] = {
         "pptx": "python-pptx",
         **{name: name for name in ("defusedxml", "lxml", "mammoth", "markdownify", "openpyxl", "pypdfium2")},
     },
-    "ladybug": {"ladybug": "ladybug==0.22.0"},
+    "ladybug": {"ladybug": "ladybug==0.24.1"},
     "mcp": {"mcp": "mcp"},
     "ocr": {"rapidocr": "rapidocr", "PIL": "pillow"},
     "otel": {

@@ -11,5 +11,5 @@ def import_kuzu() -> Any:
     try:
         import kuzu
     except ModuleNotFoundError:
-        sys.exit("This part of the benchmark needs Kùzu, which is not installed. Use Linux, or Python 3.11 to 3.13.")
+        sys.exit("This part of the benchmark needs Kùzu, which is not installed. Use Linux.")
     return kuzu

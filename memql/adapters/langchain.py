@@ -13,7 +13,7 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from dataclasses import replace
 from datetime import UTC, datetime
-from typing import Annotated, Any, NotRequired, Unpack
+from typing import Annotated, Any, NotRequired, TypedDict, Unpack
 
 from langchain.agents.middleware import AgentMiddleware, AgentState, ModelRequest, ModelResponse
 from langchain.agents.middleware.types import ExtendedModelResponse, PrivateStateAttr
@@ -25,7 +25,6 @@ from langgraph.config import get_config
 from langgraph.prebuilt import ToolRuntime
 from langgraph.runtime import Runtime, get_runtime
 from langgraph.types import Command
-from typing_extensions import TypedDict
 
 from memql.client import Database, User
 from memql.client.messages import hash_values, read_messages

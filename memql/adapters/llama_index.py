@@ -49,7 +49,7 @@ class MemQLMemory(Memory):
     user: User = Field(exclude=True)
     metadata: Mapping[str, Any] | None = None
     options: Any = Field(default_factory=dict)
-    """`ContextOptions`, which pydantic can't validate on Python 3.11."""
+    """`ContextOptions`. The client checks them, whereas pydantic would drop a misspelled one in silence."""
     calls: bool | None = None
     _earlier_calls: EarlierCalls | None = PrivateAttr(default=None)
     _recall: Recall = PrivateAttr(default_factory=Recall)

@@ -59,7 +59,7 @@ class ReceiptKey:
         not_covered = f"{_NOT_COVERED}; {_FRAGMENTS}" if may_leave_fragments else _NOT_COVERED
         payload = {"format": FORMAT, **asdict(claims), "not_covered": not_covered}
         payload |= {"positions": dict(positions)} if positions else {}
-        return jwt.encode(payload, self._key, "EdDSA", {"typ": _TYPE})
+        return jwt.encode(payload, jwt.Key.load(self._key, "EdDSA"), headers={"typ": _TYPE})
 
 
 def verify_receipt(receipt: str, public_pem: str) -> dict[str, Any] | Refusal:
@@ -71,7 +71,7 @@ def verify_receipt(receipt: str, public_pem: str) -> dict[str, Any] | Refusal:
     if not isinstance(key, Ed25519PublicKey):
         return invalid("RECEIPT_INVALID", "the key is not one for receipts", "", "get it with `memql receipts key`")
     try:
-        claims: dict[str, Any] = jwt.decode(receipt, key, ["EdDSA"])
+        claims: dict[str, Any] = jwt.decode(receipt, jwt.Key.load(key, "EdDSA"), ["EdDSA"])
     except jwt.InvalidSignatureError:
         message = "the receipt was changed, or signed with another key"
         return invalid("RECEIPT_INVALID", message, "", "use the key of the server that has issued it")

@@ -233,10 +233,7 @@ class LineRecorder:
             async with asyncio.TaskGroup() as group:
                 for stream, lines in events.items():
                     group.create_task(send(stream, lines))
-        except ExceptionGroup as group_error:  # `except*` can't raise a single exception in Python 3.11.2.
-            aborted, remaining_errors = group_error.split(ImportAbortedError)
-            if remaining_errors or not aborted:
-                raise
+        except* ImportAbortedError as aborted:
             raise aborted.exceptions[0] from None
         await self._record_items([line for line in items if line.type != "entity"])
 

@@ -2,6 +2,7 @@
 
 import itertools
 from collections.abc import Callable, Iterator
+from contextlib import ExitStack, closing
 from pathlib import Path
 
 import pytest
@@ -46,6 +47,7 @@ class Ledger:
 
     def __init__(self, directory: Path, clock: Clock, limits: Limits) -> None:
         self.directory, self.clock, self.limits = directory, clock, limits
+        self._reopened: Ledger | None = None
         journal_and_index = open_journal(directory, clock)
         assert not isinstance(journal_and_index, JournalDamage), journal_and_index
         self.journal: Journal
@@ -75,11 +77,15 @@ class Ledger:
         return [(problem.code, problem.place) for problem in result.problems]
 
     def close(self) -> None:
+        """Close the journal, also if it was opened again."""
         self.journal.close()
+        if self._reopened:
+            self._reopened.close()
 
     def reopen(self) -> Ledger:
         self.close()
-        return Ledger(self.directory, self.clock, self.limits)
+        self._reopened = Ledger(self.directory, self.clock, self.limits)
+        return self._reopened
 
 
 @pytest.fixture
@@ -90,11 +96,12 @@ def ledger(tmp_path: Path) -> Iterator[Ledger]:
 
 
 @pytest.fixture
-def open_ledger(tmp_path: Path) -> Callable[..., Ledger]:
-    """Return a function that opens ledgers in the test's folder with the given limits."""
+def open_ledger(tmp_path: Path) -> Iterator[Callable[..., Ledger]]:
+    """Yield a function that opens ledgers in the test's folder with the given limits."""
+    with ExitStack() as stack:
 
-    def create(limits: Limits | None = None, name: str = "tenant") -> Ledger:
-        (tmp_path / name).mkdir(exist_ok=True)
-        return Ledger(tmp_path / name, SteppingClock(), limits or Limits())
+        def create(limits: Limits | None = None, name: str = "tenant") -> Ledger:
+            (tmp_path / name).mkdir(exist_ok=True)
+            return stack.enter_context(closing(Ledger(tmp_path / name, SteppingClock(), limits or Limits())))
 
-    return create
+        yield create

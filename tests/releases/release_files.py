@@ -34,7 +34,6 @@ def list_distinct(releases: list[Path], name: str) -> list[Path]:
 def unpack(archive_path: Path, directory: Path, is_selected=lambda name: True) -> Path:
     """Extract the selected files of an archive to a directory, and return it."""
     with tarfile.open(archive_path) as archive:
-        archive.extraction_filter = getattr(tarfile, "data_filter", None)  # Python 3.11.2 has none.
         archive.extractall(directory, [member for member in archive if is_selected(member.name)])
     return directory
 

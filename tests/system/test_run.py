@@ -107,16 +107,16 @@ def test_missing_python_is_reported_with_instructions(clone: Path, tools: Path) 
     """The message also explains how to use a Python that is not on PATH."""
     result = run(clone, tools, "settings")
     assert result.returncode == 1
-    assert "no Python 3.11 to 3.14 is on PATH" in result.stderr
+    assert "no Python 3.14 is on PATH" in result.stderr
     assert "MEMQL_PYTHON=" in result.stderr
 
 
-@pytest.mark.parametrize("version", ["3.10", "3.15"])
+@pytest.mark.parametrize("version", ["3.13", "3.15"])
 def test_unsupported_python_versions_are_refused(clone: Path, tools: Path, version: str) -> None:
     """The version counts, not the name of the command. Kùzu will never have a build for 3.15."""
     (tools / "python3").write_text("#!/bin/sh\nexit 1\n")
     (tools / "python3").chmod(0o755)
-    assert "no Python 3.11 to 3.14" in run(clone, tools, "settings").stderr
+    assert "no Python 3.14" in run(clone, tools, "settings").stderr
     result = run(clone, tools, "settings", MEMQL_PYTHON=f"/nowhere/python{version}")
     assert f"MEMQL_PYTHON (/nowhere/python{version}) is not a Python" in result.stderr
 
@@ -124,7 +124,7 @@ def test_unsupported_python_versions_are_refused(clone: Path, tools: Path, versi
 def create_python(
     file: Path,
     *,
-    version: str = "3.13.1",
+    version: str = "3.14.1",
     implementation: str = "CPython",
     system: str = "Linux",
     machine: str = "x86_64",
@@ -151,7 +151,7 @@ MAC = {"system": "Darwin", "machine": "arm64", "macos": "15.0", "libc": ("", "")
 @pytest.mark.parametrize(
     ("python", "reason"),
     [
-        ({"version": "3.10.9"}, "it is Python 3.10, and MemQL needs 3.11 to 3.14"),
+        ({"version": "3.13.9"}, "it is Python 3.13, and MemQL needs 3.14"),
         ({"version": "3.15.0a1"}, "it is Python 3.15"),
         ({"implementation": "PyPy"}, "not PyPy"),
         ({"is_free_threaded": True}, "free-threaded"),
@@ -172,20 +172,18 @@ def test_python_without_builds_is_refused_before_the_installation(
         result = run(clone, tools, "settings", **environ)
         assert result.returncode == 1
         assert reason in result.stderr
-        assert "uv python install 3.13" in result.stderr
+        assert "uv python install 3.14" in result.stderr
         assert not (clone / ".venv").exists()
 
 
-@pytest.mark.parametrize(
-    "python", [{"version": "3.11.0"}, {"version": "3.14.2", "machine": "aarch64"}, MAC, MAC | {"version": "3.14.0"}]
-)
+@pytest.mark.parametrize("python", [{"version": "3.14.0"}, {"version": "3.14.2", "machine": "aarch64"}, MAC])
 def test_python_with_builds_is_chosen(clone: Path, tools: Path, python: dict[str, Any]) -> None:
     create_python(tools / "python3", **python)
     assert f"{tools / 'python3'} has no venv module" in run(clone, tools, "settings").stderr
 
 
 @pytest.mark.parametrize(
-    "other", ["python", ".local/share/uv/python/cpython-3.13/bin/python3", ".pyenv/versions/3.13.1/bin/python3"]
+    "other", ["python", ".local/share/uv/python/cpython-3.14/bin/python3", ".pyenv/versions/3.14.1/bin/python3"]
 )
 def test_another_python_replaces_one_without_builds(clone: Path, tools: Path, other: str) -> None:
     """It may be on PATH, or among those of uv or pyenv in the home directory."""
@@ -353,7 +351,7 @@ def test_outdated_or_damaged_installation_is_set_up_again(installed_clone: Path,
         case "python gone":
             (installed_clone / ".venv" / "bin" / "python").unlink()
     result = run(installed_clone, tools, "settings")
-    assert "no Python 3.11 to 3.14 is on PATH" in result.stderr
+    assert "no Python 3.14 is on PATH" in result.stderr
     assert "started" not in result.stdout
 
 
@@ -493,4 +491,4 @@ def test_node_is_installed_from_the_package_index(console_clone: Path, tools: Pa
     assert result.stdout == "started serve --demo\n"
     assert "Installing Node.js" in result.stderr
     assert "no-such-package" in result.stderr
-    assert "The web console needs Node.js 20.19 or later" in result.stderr
+    assert "The web console needs Node.js 26 or later" in result.stderr

@@ -355,19 +355,26 @@ def _read_file_version(db: sqlite3.Connection) -> int:
     return version
 
 
+_PRAGMAS = (
+    "journal_mode = WAL",
+    "synchronous = FULL",
+    "fullfsync = ON",
+    "secure_delete = ON",
+    "cell_size_check = ON",
+    "cache_size = -4000",
+)
+
+
 def connect(path: Path) -> sqlite3.Connection:
     """Open a SQLite connection with the journal's durability settings. `synchronous = FULL` makes a commit survive a
     power failure; on macOS only with `fullfsync`, which has no effect elsewhere."""
     db = sqlite3.connect(path, isolation_level=None, check_same_thread=False, timeout=10, cached_statements=256)
-    for pragma in (
-        "journal_mode = WAL",
-        "synchronous = FULL",
-        "fullfsync = ON",
-        "secure_delete = ON",
-        "cell_size_check = ON",
-        "cache_size = -4000",
-    ):
-        db.execute(f"PRAGMA {pragma}")
+    try:
+        for pragma in _PRAGMAS:
+            db.execute(f"PRAGMA {pragma}")
+    except sqlite3.Error:
+        db.close()
+        raise
     return db
 
 

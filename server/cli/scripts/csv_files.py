@@ -175,33 +175,19 @@ class CsvFile:
                 yield lines, records, list(map(len, texts))
 
     def _read_quoted_records(self) -> Iterator[tuple[int, list[str | None]]]:
-        record_lines: list[str] = []
-
-        def read_lines() -> Iterator[str]:
-            for match in _LINE.finditer(self._text):
-                record_lines.append(match[0])
-                yield match[0]
-
+        lines = (match[0] for match in _LINE.finditer(self._text))
+        # Only an empty field without quotes is null.
+        reader = csv.reader(lines, delimiter=self._delimiter, quoting=csv.QUOTE_NOTNULL, strict=True)
         line = 1
         try:
-            for fields in csv.reader(read_lines(), delimiter=self._delimiter, strict=True):
+            for fields in reader:
                 if fields:
-                    yield line, list(_mark_nulls(fields, "".join(record_lines)) if "" in fields else fields)
-                line += len(record_lines)
-                record_lines.clear()
+                    yield line, list(fields)
+                line = reader.line_num + 1
         except csv.Error:
             hint = f'write a quote in a text as "", and give FIELDTERMINATOR unless it is {self._delimiter!r}'
             problem = Problem("INVALID_CSV", "a quote in this row doesn't end with its field", hint=hint)
             raise RefusedInputError(problem, line=line) from None
-
-
-def _mark_nulls(fields: list[str], record: str) -> Iterator[str | None]:
-    """Yield the fields, with None for empty ones without quotes. Python's reader can't tell them apart before 3.13."""
-    offset = 0
-    for text in fields:
-        is_quoted = record.startswith('"', offset)
-        yield text if text or is_quoted else None
-        offset += len(text) + 1 + (text.count('"') + 2 if is_quoted else 0)
 
 
 @dataclass(slots=True)

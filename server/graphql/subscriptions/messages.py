@@ -157,7 +157,7 @@ class RemindersDue(Message):
 # Live queries
 
 
-def _read_time_types(root: LiveRow) -> JSON:
+def _read_time_types(root: "LiveRow") -> JSON:
     return JSON(find_time_types(root.values))
 
 

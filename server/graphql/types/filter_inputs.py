@@ -143,16 +143,16 @@ class MetadataFilter:
 
 @strawberry.input(description="Selects relations. All given conditions must hold. Null is treated as in `ItemFilter`.")
 class RelationFilter:
-    and_: list[RelationFilter] | None = _optional("All of these filters match.", "and")
-    or_: list[RelationFilter] | None = _optional("At least one of these filters matches.", "or")
-    not_: RelationFilter | None = _optional("This filter does not match.", "not")
+    and_: list["RelationFilter"] | None = _optional("All of these filters match.", "and")
+    or_: list["RelationFilter"] | None = _optional("At least one of these filters matches.", "or")
+    not_: "RelationFilter | None" = _optional("This filter does not match.", "not")
     kind: KindFilter | None = _optional("Kind of the relation.")
     weight: FloatFilter | None = _optional("Weight of the relation.")
     valid_from: DateTimeFilter | None = _optional("From when it is true.")
     valid_to: DateTimeFilter | None = _optional("Until when it is true.")
     recorded_at: DateTimeFilter | None = _optional("When this version was recorded.")
     properties: list[PropertyFilter] | None = _optional("Properties that are declared, or used at plain nodes.")
-    other: ItemFilter | None = _optional("The item at the other end.")
+    other: "ItemFilter | None" = _optional("The item at the other end.")
 
 
 @strawberry.input(
@@ -172,9 +172,9 @@ class RelationsFilter:
     "`isNull`, and no negated one either."
 )
 class ItemFilter:
-    and_: list[ItemFilter] | None = _optional("All of these filters match.", "and")
-    or_: list[ItemFilter] | None = _optional("At least one of these filters matches.", "or")
-    not_: ItemFilter | None = _optional("This filter does not match.", "not")
+    and_: list["ItemFilter"] | None = _optional("All of these filters match.", "and")
+    or_: list["ItemFilter"] | None = _optional("At least one of these filters matches.", "or")
+    not_: "ItemFilter | None" = _optional("This filter does not match.", "not")
     id: IdFilter | None = _optional("ID of the item.")
     kind: KindFilter | None = _optional("Kind of the item. A declared kind includes the plain nodes with that label.")
     text: StringFilter | None = _optional(

@@ -72,7 +72,7 @@ def _to_public_input(value: Any) -> Any:
     return convert_field_names(to_response(value), to_camel_case)
 
 
-def _to_monthly_counts(value: Any) -> list[MonthlyCount]:
+def _to_monthly_counts(value: Any) -> "list[MonthlyCount]":
     counts = value if isinstance(value, dict) else {}
     return [MonthlyCount(month=month, count=count) for month, count in sorted(counts.items()) if isinstance(count, int)]
 
@@ -134,7 +134,7 @@ class Memory(Item):
         metadata=SHARED,
     )
     similar: list[ScoredItem] = strawberry.field(resolver=resolve_list, description=_SIMILAR, directives=[_SEARCH_COST])
-    entities: list[Entity] = strawberry.field(
+    entities: list["Entity"] = strawberry.field(
         resolver=resolve_loaded, description="The entities that the memory mentions.", directives=[_LIST_COST]
     )
 
@@ -152,7 +152,7 @@ class LaterSentence:
 @strawberry.type(description="What is known about an entity: a subject, a predicate and an object.")
 class Fact(Item):
     text: str | None = property_field("The fact as a sentence; null if erased.")
-    subject: Entity | None = strawberry.field(
+    subject: "Entity | None" = strawberry.field(
         resolver=resolve_loaded, description="What the fact is about; null if erased.", metadata=SHARED
     )
     predicate: str | None = property_field("What is said about the subject, such as `lives_in`; null if erased.")
@@ -162,7 +162,7 @@ class Fact(Item):
     object: str | None = property_field(
         "What the predicate leads to, such as `Porto`; empty if it needs none, null if erased."
     )
-    object_entity: Entity | None = strawberry.field(
+    object_entity: "Entity | None" = strawberry.field(
         resolver=resolve_loaded, description="The entity that `object` names; null if it names none.", metadata=SHARED
     )
     negated: bool = property_field("Whether the fact denies this.", bool)
@@ -317,15 +317,15 @@ class Goal(Item):
         "none.",
         directives=[Cost(weight=5, multipliers=["last"], assumed_size=DEFAULT_PERIODS)],
     )
-    goal: Goal | None = strawberry.field(
+    goal: "Goal | None" = strawberry.field(
         resolver=resolve_loaded,
         description="The goal of which this one is a milestone, by a PART_OF relation; null if there is none.",
         metadata=SHARED,
     )
-    milestones: list[Goal] = strawberry.field(
+    milestones: list["Goal"] = strawberry.field(
         resolver=resolve_loaded, description="The goals that are PART_OF the goal.", directives=[_LIST_COST]
     )
-    tasks: list[Task] = strawberry.field(
+    tasks: list["Task"] = strawberry.field(
         resolver=resolve_loaded, description="The tasks that are PART_OF the goal.", directives=[_LIST_COST]
     )
     blocked_by: list[Item] = strawberry.field(resolver=resolve_loaded, description=_BLOCKED_BY, directives=[_LIST_COST])

@@ -197,57 +197,57 @@ class Item(Node):
         description="Its owner, if you see it only by a grant, and so can't change it; else null.",
         directives=[Cost(weight=0)],
     )
-    history: list[Item] = strawberry.field(
+    history: list["Item"] = strawberry.field(
         resolver=resolve_loaded,
         description="All versions that had been recorded at the position of this read, oldest first.",
         directives=[Cost(weight=2, assumed_size=5)],
     )
-    relations: RelationConnection = strawberry.field(
+    relations: "RelationConnection" = strawberry.field(
         resolver=resolve_relations, description="A page of the relations of this item, oldest first by default."
     )
-    sources: list[Event] = strawberry.field(
+    sources: list["Event"] = strawberry.field(
         resolver=resolve_loaded,
         description="The events from which it was derived, directly or indirectly, in the order of recording.",
         directives=[Cost(weight=3, assumed_size=5)],
     )
-    provenance: Provenance = strawberry.field(
+    provenance: "Provenance" = strawberry.field(
         resolver=resolve_loaded, description="Who recorded this version, by which command, and from what."
     )
-    retirement: Change | None = strawberry.field(
+    retirement: "Change | None" = strawberry.field(
         resolver=resolve_loaded, description="The change that replaced or retired this version; null if it is current."
     )
-    lineage: Lineage = strawberry.field(
+    lineage: "Lineage" = strawberry.field(
         resolver=resolve_lineage,
         description="What it was derived from, what that was derived from, and so on, with the passage of each source.",
         directives=[Cost(weight=3, multipliers=["first"], assumed_size=DEFAULT_LINEAGE_NODES)],
     )
-    derived_items: list[Item] = strawberry.field(
+    derived_items: list["Item"] = strawberry.field(
         resolver=resolve_derived_items,
         description="The items that were derived from it directly, such as the memory and the facts of an event, in "
         "the order of recording. `validTo` says whether they are still true; forgotten ones are left out.",
         directives=[Cost(weight=2, assumed_size=5)],
     )
-    restatements: list[Item] = strawberry.field(
+    restatements: list["Item"] = strawberry.field(
         resolver=resolve_loaded,
         description="Memories and facts that may tell the same, since they come from the same sentence, in the order "
         "of recording. If the item is forgotten, searches still find these.",
         directives=[Cost(weight=3, assumed_size=5)],
     )
-    echoes: list[Item] = strawberry.field(
+    echoes: list["Item"] = strawberry.field(
         resolver=resolve_loaded,
         description="Of a user's message, its memory or a fact from it: the memories in which the assistant or another "
         "person repeats it in the same conversation. `forgetItem` can take these sentences along.",
         directives=[Cost(weight=200, assumed_size=5)],
     )
-    answers: Annotated[AnswerList, strawberry.lazy("server.graphql.types.answers")] = strawberry.field(
+    answers: Annotated["AnswerList", strawberry.lazy("server.graphql.types.answers")] = strawberry.field(
         resolver=resolve_answers,
         description="The answers that cite any version of it, and those that were given one and cite nothing.",
         directives=[Cost(weight=3, multipliers=["first"], assumed_size=DEFAULT_ANSWERS)],
     )
-    usage: Usage = strawberry.field(
+    usage: "Usage" = strawberry.field(
         resolver=resolve_loaded, description="How much the item is used, by all callers until now."
     )
-    relation_counts: list[RelationCount] = strawberry.field(
+    relation_counts: list["RelationCount"] = strawberry.field(
         resolver=resolve_loaded,
         description="The numbers of its relations in groups, largest first: what `relations` would return.",
         directives=[Cost(weight=2, assumed_size=5)],
@@ -285,7 +285,7 @@ class Passage:
 @strawberry.type(description="A source in a lineage, and the relation that leads to it.")
 class LineageNode:
     item: Item = shared_field("The source in its last version, also if it was retired or erased.")
-    relation: Relation = field("The DERIVED_FROM relation that leads to it.")
+    relation: "Relation" = field("The DERIVED_FROM relation that leads to it.")
     parent: int | None = field(
         "Index in `nodes` of what was derived from it; null if that is the item whose lineage this is."
     )
@@ -405,11 +405,11 @@ class Event(Item):
     )
     message_id: str | None = property_field("The ID that all versions of its message have; null if it has none.")
     stream: Stream = strawberry.field(resolver=resolve_loaded, description="The stream of the event.", metadata=SHARED)
-    reply_to: Event | None = strawberry.field(
+    reply_to: "Event | None" = strawberry.field(
         resolver=resolve_loaded,
         description="The event that it replies to; null if it is no reply, or if you can't see it.",
     )
-    context: list[Event] = strawberry.field(
+    context: list["Event"] = strawberry.field(
         resolver=resolve_context,
         description="The events before and after it in its stream, in the order of recording, with itself between "
         "them.",
@@ -445,7 +445,7 @@ class Relation(Node):
     )
     properties: JSON = computed_field("All properties by name. Times are ISO 8601 text.", read_properties)
 
-    history: list[Relation] = strawberry.field(
+    history: list["Relation"] = strawberry.field(
         resolver=resolve_loaded,
         description="All versions that had been recorded at the position of this read, oldest first.",
         directives=[Cost(weight=2, assumed_size=5)],

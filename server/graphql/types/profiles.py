@@ -35,7 +35,7 @@ class ProfileLine:
         "For an event, plan or decision, the speaker's days: `2026-06-07`, `2026-06-01 to 2026-06-07`, or `said "
         "2026-06-14` if only that is known. Null for other facts, and if `text` has the time."
     )
-    fact: Annotated[Fact, strawberry.lazy("server.graphql.types.items")] = field(
+    fact: Annotated["Fact", strawberry.lazy("server.graphql.types.items")] = field(
         "The fact. Show its `possiblyOutdatedBy` with the line."
     )
     source: Item | None = field(
@@ -51,7 +51,7 @@ class ProfileQuotation:
     text: str = field("The sentence, without secrets.")
     said_at: Timestamp = field("When it was said.")
     subject: str = field("What it is about, such as `work`, `home`, `household`, `health` or `music`.")
-    memory: Annotated[Memory, strawberry.lazy("server.graphql.types.items")] = field("The memory that has it.")
+    memory: Annotated["Memory", strawberry.lazy("server.graphql.types.items")] = field("The memory that has it.")
     item: Item = field(
         "What to correct, pin or forget: the statement, which is an `Insight`, or the memory if it has none."
     )
@@ -75,7 +75,7 @@ class ProfileSection:
 
 @strawberry.type(description="The few current facts that say most about an entity.")
 class Profile:
-    entity: Annotated[Entity, strawberry.lazy("server.graphql.types.items")] = field("Whose profile it is.")
+    entity: Annotated["Entity", strawberry.lazy("server.graphql.types.items")] = field("Whose profile it is.")
     sections: list[ProfileSection] = strawberry.field(
         description="The sections that have lines or, if these are requested, quotations. They are in the order of "
         "`ProfileSectionKind`.",

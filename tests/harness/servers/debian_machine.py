@@ -4,7 +4,6 @@ Its network is loopback alone, so its servers can use any port, and nobody else 
 release.
 """
 
-import ctypes
 import os
 import shutil
 import signal
@@ -31,7 +30,6 @@ DOWNLOAD_VARIABLES = ("HF_HUB_", "HF_ENDPOINT", "PIP_INDEX_URL", "PIP_DEFAULT_TI
 CERTIFICATES = "/etc/ssl/certs/ca-certificates.crt"
 LOCAL_CERTIFICATES = "/usr/local/share/ca-certificates"
 _BUS_SOCKET = "run/dbus/system_bus_socket"
-_CLONE_NEWNET = 0x40000000
 
 _SHELL = """set -eo pipefail
 [ ! -e ~/.definitions ] || . ~/.definitions
@@ -101,16 +99,11 @@ class DebianMachine:
     def enter_network(self) -> Iterator[None]:
         """Give the machine's network to this thread, and to the threads and processes that it starts."""
         with Path("/proc/thread-self/ns/net").open() as own, Path(f"/proc/{self._init_pid}/ns/net").open() as other:
-            _set_network(other.fileno())
+            os.setns(other, os.CLONE_NEWNET)
             try:
                 yield
             finally:
-                _set_network(own.fileno())
-
-
-def _set_network(namespace: int) -> None:
-    if ctypes.CDLL(None, use_errno=True).setns(namespace, _CLONE_NEWNET):  # os.setns needs Python 3.12.
-        raise OSError(ctypes.get_errno(), "setns")
+                os.setns(own, os.CLONE_NEWNET)
 
 
 def _install_base() -> Path:

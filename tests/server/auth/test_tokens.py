@@ -52,7 +52,7 @@ def make_claims(**changes: Any) -> dict[str, Any]:
 
 def sign_token(key: Any = ED25519_KEY, algorithm: str = "EdDSA", kid: str = "ed", **changes: Any) -> str:
     """Sign a token whose claims are valid, except for `changes`."""
-    return jwt.encode(make_claims(**changes), key, algorithm=algorithm, headers={"kid": kid})
+    return jwt.encode(make_claims(**changes), jwt.Key.load(key, algorithm), headers={"kid": kid})
 
 
 class IdentityProvider:
@@ -199,13 +199,15 @@ async def test_token_cannot_choose_how_it_is_verified(open_token_server: Callabl
             sign_with_secret({"alg": "HS256", "kid": "ed"}, b""),
             sign_token(unknown_key),
             jwt.encode(
-                make_claims(), unknown_key, "EdDSA", headers={"kid": "ed", "jwk": public_jwk(unknown_key, "ed")}
+                make_claims(),
+                jwt.Key.load(unknown_key, "EdDSA"),
+                headers={"kid": "ed", "jwk": public_jwk(unknown_key, "ed")},
             ),
             sign_token(RSA_KEY, "RS512", "rsa"),
             sign_token()[:-4] + "AAAA",
         ):
             assert (await send_query(forged_token))[1].startswith("this token has no valid signature"), forged_token
-        assert (await send_query(jwt.encode(make_claims(), ED25519_KEY, "EdDSA")))[1].startswith(
+        assert (await send_query(jwt.encode(make_claims(), jwt.Key.load(ED25519_KEY, "EdDSA"))))[1].startswith(
             "this token does not name the key"
         )
         nested_header = base64.urlsafe_b64encode(b"[" * 5_000).rstrip(b"=").decode()
@@ -343,7 +345,7 @@ async def test_unsuitable_keys_are_ignored(open_token_server: Callable[..., Any]
     ]
     async with open_token_server(algorithms="EdDSA,ES256") as send_query:
         assert (await send_query(sign_token(EC_KEY, "ES256", "ec")))[0] == 200
-        symmetric_token = jwt.encode(make_claims(), b"s" * 32, "HS256", headers={"kid": "oct"})
+        symmetric_token = jwt.encode(make_claims(), jwt.Key.load(b"s" * 32, "HS256"), headers={"kid": "oct"})
         for invalid_token in (symmetric_token, sign_token(RSA_KEY, "RS256", "enc"), sign_token(kid="broken")):
             assert (await send_query(invalid_token))[1].startswith(
                 "this token was signed with a key that the provider does not list"

@@ -93,14 +93,13 @@ def test_missing_engines_are_named(monkeypatch, tmp_path):
 
 
 @pytest.mark.parametrize("system", ["linux", "darwin", "win32"])
-@pytest.mark.parametrize("python", ["3.13", "3.14"])
-def test_installation_has_one_engine_that_has_a_build(system, python):
+def test_installation_has_one_engine_that_has_a_build(system):
     project = tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))["project"]
-    machine = {"sys_platform": system, "python_version": python}
+    machine = {"sys_platform": system}
     requirements = map(Requirement, project["dependencies"])
     installed = {each.name: each for each in requirements if not each.marker or each.marker.evaluate(machine)}
 
-    engine = "ladybug" if python == "3.14" and system != "linux" else "kuzu"
+    engine = "kuzu" if system == "linux" else "ladybug"
     assert installed.keys() & {"kuzu", "ladybug"} == {engine}
     assert f"\n{engine}{installed[engine].specifier} " in (ROOT / "requirements.lock").read_text("utf-8")
 
