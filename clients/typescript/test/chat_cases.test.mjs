@@ -39,13 +39,14 @@ function createChat({ name }, options) {
       });
       const model = wrapLanguageModel({ model: base, middleware: memoryMiddleware(user, options) });
       const messages = [...history, { role: "user", content }];
-      const { response } = await generateText({
+      const result = await generateText({
         model,
         messages,
         tools: { ...tools, ...ownTools },
         stopWhen: stepCountIs(20),
       });
-      history.push(messages.at(-1), ...response.messages);
+      // From ai 7, `response` has only the last step.
+      history.push(messages.at(-1), ...(result.responseMessages ?? result.response.messages));
       return JSON.stringify(base.doGenerateCalls[0].prompt);
     },
     async readCalls() {
@@ -78,14 +79,17 @@ test("a long loop of tools", async (t) => {
 });
 
 test("the results of tools reach a later conversation", async (t) => {
-  const { say, readCalls } = createChat(t);
+  const { say, readCalls, history } = createChat(t);
   const ownCall = { ...call(2), toolName: "notes_query", input: '{"memql": "RETURN okra"}' };
   const steps = [{ content: [call(0), { ...call(1), toolName: "cellar" }] }, { content: [ownCall] }];
   await say("What is in the pantry?", ...steps, "Enough.");
   await say("Thanks.", "Welcome.");
+  // What the model is told is recorded. From ai 7, that starts with the name of the error.
+  const { output } = history.find(({ role }) => role === "tool").content.at(-1);
+  assert.match(output.value, /^(Error: )?The door is locked$/);
   assert.deepEqual(await readCalls(), [
     [PANTRY, false],
-    ["The door is locked", true],
+    [output.value, true],
   ]);
   const later = createChat(t, { conversation: "c2" });
   assert.match(
