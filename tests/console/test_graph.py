@@ -115,6 +115,30 @@ def test_line_between_entities_shows_their_sentences(page: Page, example_server:
     expect(panel).to_contain_text(sentence)
 
 
+def test_dot_is_dragged_and_selected(page: Page, example_server: ServerProcess) -> None:
+    """It stays under the pointer, and moving it doesn't select it."""
+    (entity,) = write(example_server, "rememberEntity", name="Puffin Ledge")["ids"]
+    page.add_init_script(RECORD_LABELS)
+    page.goto(f"/graph?tenant=demo&show=facts&around={entity}&view=dots")
+    page.wait_for_function("() => labels.length === 1")
+    label_height = page.evaluate("labels[0].points[0][1]")
+
+    # A single dot is in the middle of the picture.
+    box = page.get_by_role("application", name="connected items").bounding_box()
+    assert box
+    x, y = box["x"] + box["width"] / 2, box["y"] + box["height"] / 2
+    page.mouse.move(x, y)
+    page.mouse.down()
+    page.mouse.move(x + 150, y + 100, steps=5)
+    page.mouse.up()
+    page.wait_for_function(f"() => labels[0]?.points[0][1] > {label_height + 90}")
+    expect(page).not_to_have_url(re.compile("node="))
+
+    page.wait_for_timeout(500)  # Sigma would take the end of the drag for the first half of a double click.
+    page.mouse.click(x + 150, y + 100)
+    expect(page).to_have_url(re.compile(f"node={entity}"))
+
+
 def test_graph_shows_neighbours_and_hides_them(page: Page) -> None:
     """Their number is shown first, each step is in the address, and Undo returns to the step before."""
     page.goto("/graph?tenant=demo&show=items&view=table")

@@ -1,19 +1,15 @@
 import { MultiDirectedGraph } from "graphology";
 import { useEffect, useEffectEvent, useId, useRef, type KeyboardEvent, type ReactNode } from "react";
 import Sigma from "sigma";
-import {
-  createEdgeArrowProgram,
-  EdgeLineProgram,
-  EdgeRectangleProgram,
-  type NodeHoverDrawingFunction,
-} from "sigma/rendering";
+import { extremityArrow, layerPlain, pathLine } from "sigma/rendering";
 import type { GraphViewQuery } from "../../api/operations";
 import styles from "../../drawing/drawing.module.css";
 import { PictureControls } from "../../drawing/PictureControls";
+import { markItems, STYLES } from "./appearance";
 import { handleCanvasKey } from "./canvasKeys";
-import { fade, resolveColors, useColorScheme } from "./colors";
+import { resolveColors, useColorScheme } from "./colors";
 import { mergeRelations, shorten } from "./edges";
-import { drawLabels } from "./labels";
+import { drawHighlights, drawLabels, type LabelStyle } from "./labels";
 import { findLineAt } from "./lineSelection";
 import { enablePinning, type Pins } from "./pinning";
 import { text } from "./text";
@@ -46,17 +42,15 @@ export interface GraphCanvasProps {
 const [MIN_STRETCH, MAX_STRETCH] = [0.7, 1.7];
 /** More relations than these are thin and translucent, so that one sees where there are many, and they are drawn soon. */
 const MAX_THICK_RELATIONS = 3000;
-const THIN_OPACITY = 0.15;
-const PALE_OPACITY = 0.35;
-const CO_MENTION_OPACITY = 0.5;
-const ARROW_PROGRAM = createEdgeArrowProgram({ lengthToThicknessRatio: 4, widenessToThicknessRatio: 3.5 });
-const THEME_COLORS = [
-  "var(--text)",
-  "var(--surface)",
-  "var(--line)",
-  "var(--line-strong)",
-  "var(--muted)",
-] as const;
+/** Sigma draws an edge half as many pixels wide as its size. */
+const MIN_EDGE_SIZE = 2;
+const EDGE_PRIMITIVES = {
+  paths: [pathLine()],
+  layers: [layerPlain()],
+  extremities: [extremityArrow({ lengthRatio: 6.5, widthRatio: 5.5 })],
+};
+/** The canvases for texts lie between Sigma's picture and its element for the pointer, and cover the container. */
+const OVERLAY = { beforeLayer: "mouse", style: { width: "100%", height: "100%" } };
 
 /** A graph of any size as dots. Its positions are those of the server, so that the same items are always at the same place. */
 export function GraphCanvas({
@@ -76,6 +70,7 @@ export function GraphCanvas({
   const keysId = useId();
   const container = useRef<HTMLDivElement>(null);
   const renderer = useRef<Sigma>(null);
+  const labelStyle = useRef<LabelStyle>(null);
   const pins = useRef<Pins>(new Map());
   const scheme = useColorScheme();
   const select = useEffectEvent(onSelect);
@@ -84,18 +79,31 @@ export function GraphCanvas({
     else if (ends[1] === selected) onSelectPair?.(ends[1], ends[0]);
     else onSelectPair?.(...ends);
   });
+  const mark = useEffectEvent((drawing: MultiDirectedGraph) => markItems(drawing, marked, keepsColors));
+  const drawTexts = useEffectEvent(
+    (sigma: Sigma, labels: HTMLCanvasElement, highlights: HTMLCanvasElement) => {
+      if (!labelStyle.current) return;
+      drawLabels(sigma, labels, selected, labelStyle.current);
+      drawHighlights(sigma, highlights, selected, labelStyle.current);
+    },
+  );
 
   useEffect(() => {
     if (!container.current) return;
     const sigma = new Sigma(new MultiDirectedGraph(), container.current, {
-      allowInvalidContainer: true,
-      renderLabels: false,
-      stagePadding: 40,
-      labelSize: 12,
-      labelFont: getComputedStyle(document.body).fontFamily,
-      zIndex: true,
-      edgeProgramClasses: { thick: EdgeRectangleProgram, thin: EdgeLineProgram, arrow: ARROW_PROGRAM },
+      primitives: { edges: EDGE_PRIMITIVES },
+      styles: STYLES,
+      settings: {
+        allowInvalidContainer: true,
+        renderLabels: false,
+        stagePadding: 40,
+        itemSizesReference: "screen",
+        minEdgeThickness: MIN_EDGE_SIZE,
+      },
     });
+    const labels = sigma.createCanvas("labels", OVERLAY);
+    const highlights = sigma.createCanvas("highlights", OVERLAY);
+    sigma.on("afterRender", () => drawTexts(sigma, labels, highlights));
     sigma.on("clickNode", ({ node }) => {
       select(node);
       // The arrow keys continue from there.
@@ -116,50 +124,18 @@ export function GraphCanvas({
     };
   }, []);
 
-  // Drawing takes longest, so the colours of a selection don't create the graph again.
+  useEffect(() => {
+    const theme = resolveColors(["var(--surface)", "var(--text)", "var(--muted)"]);
+    const [background = "", node = "", relation = ""] = theme.values();
+    labelStyle.current = { font: getComputedStyle(document.body).fontFamily, background, node, relation };
+  }, [scheme]);
+
+  // Drawing takes longest, so the colours of a selection don't create the graph again. This also draws the ring of
+  // the selected node anew.
   useEffect(() => {
     const sigma = renderer.current;
-    if (!sigma) return;
-    const theme = resolveColors(THEME_COLORS);
-    const color = (name: (typeof THEME_COLORS)[number]) => theme.get(name) ?? "";
-    const isMarked = (id: string) => marked.size === 0 || marked.has(id);
-    const weakColors = {
-      thick: color("var(--line)"),
-      arrow: color(marked.size ? "var(--line)" : "var(--line-strong)"),
-      coMention: fade(color("var(--line-strong)"), CO_MENTION_OPACITY / (marked.size ? 3 : 1)),
-      thin: fade(color("var(--line-strong)"), marked.size ? THIN_OPACITY / 4 : THIN_OPACITY),
-    };
-    const labelColors = {
-      background: color("var(--surface)"),
-      node: color("var(--text)"),
-      relation: color("var(--muted)"),
-    };
-    const draw = () => drawLabels(sigma, labelColors);
-    sigma.on("afterRender", draw);
-    sigma.setSettings({
-      defaultDrawNodeHover: drawHover(color("var(--surface)"), color("var(--text)")),
-      nodeReducer: (id, data) =>
-        isMarked(id)
-          ? { ...data, highlighted: id === selected, zIndex: 1 }
-          : {
-              ...data,
-              color: keepsColors ? fade(String(data.color), PALE_OPACITY) : color("var(--line)"),
-              label: null,
-              zIndex: 0,
-            },
-      edgeReducer: (edge, data) => {
-        const isStrong = marked.size > 0 && sigma.getGraph().extremities(edge).every(isMarked);
-        const look = data.isCoMention ? "coMention" : (data.type as keyof typeof weakColors);
-        return {
-          ...data,
-          color: isStrong ? color("var(--line-strong)") : weakColors[look],
-          zIndex: Number(isStrong),
-          ...(marked.size > 0 && !isStrong && { label: null }),
-        };
-      },
-    });
-    return () => void sigma.off("afterRender", draw);
-  }, [selected, marked, keepsColors, scheme]);
+    if (sigma) markItems(sigma.getGraph(), marked, keepsColors);
+  }, [selected, marked, keepsColors]);
 
   useEffect(() => {
     const theme = resolveColors(colors);
@@ -172,17 +148,25 @@ export function GraphCanvas({
       const place = pins.current.get(id) ?? { x: x * stretch, y };
       drawing.addNode(id, { ...place, label: shorten(label), size, color: theme.get(colors[index] ?? "") });
     });
-    const type =
-      graph.relations.length > MAX_THICK_RELATIONS ? "thin" : hasNamedRelations ? "arrow" : "thick";
-    const lineType = graph.coMentions.length > MAX_THICK_RELATIONS ? "thin" : "thick";
+
+    // A thin edge has no size of its own, so that it keeps the least width at any zoom.
+    const hasThinCoMentions = graph.coMentions.length > MAX_THICK_RELATIONS;
     for (const { source, target, weight } of graph.coMentions) {
-      const attributes = { type: lineType, size: 1.3 + 0.7 * weight, isCoMention: true };
+      const size = hasThinCoMentions ? 0 : 1.6 + 0.9 * weight;
+      const attributes = { look: "coMention", size, isCoMention: true };
       drawing.addDirectedEdge(graph.nodes[source]?.id, graph.nodes[target]?.id, attributes);
     }
+
+    const hasThinRelations = graph.relations.length > MAX_THICK_RELATIONS;
+    const look = hasThinRelations ? "thin" : hasNamedRelations ? "arrow" : "thick";
+    const head = look === "arrow" ? "arrow" : "none";
     for (const { source, target, weight, label } of mergeRelations(graph.relations)) {
-      const attributes = { type, size: 0.4 + 1.6 * weight, label: label && shorten(label) };
+      const size = hasThinRelations ? 0 : 0.5 + 2 * weight;
+      const attributes = { look, head, size, label: label && shorten(label) };
       drawing.addDirectedEdge(graph.nodes[source]?.id, graph.nodes[target]?.id, attributes);
     }
+
+    mark(drawing);
     renderer.current?.setSetting("hideEdgesOnMove", !hasNamedRelations).setCustomBBox(null).setGraph(drawing);
   }, [graph, hasNamedRelations, colors, sizes, scheme]);
 
@@ -206,9 +190,9 @@ export function GraphCanvas({
       />
       <PictureControls
         keys={{ id: keysId, text: text.keys }}
-        onZoomIn={() => void camera()?.animatedZoom()}
-        onZoomOut={() => void camera()?.animatedUnzoom()}
-        onFit={() => void camera()?.animatedReset()}
+        onZoomIn={() => void camera()?.zoomIn()}
+        onZoomOut={() => void camera()?.zoomOut()}
+        onFit={() => void camera()?.reset()}
       />
       <p role="status" className="visually-hidden">
         {current && text.selected(current)}
@@ -216,28 +200,6 @@ export function GraphCanvas({
       {children}
     </div>
   );
-}
-
-/** Return a function that draws a node above all others, with its label: there may be no space for that otherwise. The
- * selected node has its label already. */
-function drawHover(background: string, foreground: string): NodeHoverDrawingFunction {
-  return (context, { x, y, size, color, ...node }, { labelSize, labelFont }) => {
-    const label = node.highlighted ? "" : node.label;
-    context.font = `${String(labelSize)}px ${labelFont}`;
-    const width = label ? context.measureText(label).width + 8 : 0;
-    context.fillStyle = background;
-    if (label) context.fillRect(x, y - labelSize / 2 - 4, size + width + 4, labelSize + 8);
-    context.beginPath();
-    context.arc(x, y, size + 3, 0, 2 * Math.PI);
-    context.fillStyle = foreground;
-    context.fill();
-    context.beginPath();
-    context.arc(x, y, size + 1, 0, 2 * Math.PI);
-    context.fillStyle = color;
-    context.fill();
-    context.fillStyle = foreground;
-    if (label) context.fillText(label, x + size + 6, y + labelSize / 3);
-  };
 }
 
 /** Return the factor for the width of a graph that gives it the shape of the window. */

@@ -27,8 +27,8 @@ export function handleCanvasKey(
     keepInView(sigma, next);
   } else if (key === "Enter" && current) onOpen(current);
   else if (key === "Escape" && current) onMove(undefined);
-  else if (key === "+" || key === "=") void sigma.getCamera().animatedZoom();
-  else if (key === "-") void sigma.getCamera().animatedUnzoom();
+  else if (key === "+" || key === "=") void sigma.getCamera().zoomIn();
+  else if (key === "-") void sigma.getCamera().zoomOut();
   else return false;
   return true;
 }

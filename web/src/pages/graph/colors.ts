@@ -104,13 +104,6 @@ export function resolveColors(colors: Iterable<string>): Map<string, string> {
   return resolved;
 }
 
-/** Return a colour of the form `rgb(…)` with an opacity. Sigma expects the channels multiplied by it. */
-export function fade(color: string, opacity: number): string {
-  const channels = color.match(/\d+/g)?.slice(0, 3) ?? [];
-  const multiplied = channels.map((channel) => Math.round(Number(channel) * opacity));
-  return `rgba(${[...multiplied, opacity].join(", ")})`;
-}
-
 /** Return a value that changes whenever the page becomes light or dark. */
 export function useColorScheme(): string {
   return useSyncExternalStore(subscribeToScheme, () => getComputedStyle(document.body).backgroundColor);
