@@ -18,7 +18,7 @@ const sections = await preset.buildGeneratesSection({
     useTypeImports: true,
     enumsAsTypes: true,
     strictScalars: true,
-    emitLegacyCommonJSImports: false,
+    importExtension: ".js",
   },
   presetConfig: { persistedDocuments: { mode: "embedHashInDocument", hashAlgorithm: "sha256" }, fragmentMasking: false },
   plugins: [],
