@@ -68,6 +68,17 @@ def test_node_that_keeps_a_required_value_is_named(db, is_removed):
     assert read_rows(db.user(ANN), "MATCH (c:Company) RETURN c.boss, c.products") == [["Odile", None]]
 
 
+def test_node_that_keeps_a_value_of_an_earlier_life_is_named_again(db):
+    put(db, "Norvik is run by Odile.")
+    db.in_partition("home").execute("MATCH (c:Company) SET c.tier = 'gold'")
+    db.remove_document("notes", domain="organization")
+    wait_for_nodes(db)
+
+    document = put(db, "Halden is run by Ivo.")
+    node = find_id(db.user(ANN), ":Company {name: 'Norvik'}")
+    assert erase_and_compare(db, ids=[document]) == {node: "OTHER_SOURCES"}
+
+
 def test_node_that_keeps_a_name_from_a_message_is_named(db):
     ann = db.user(ANN)
     (message,) = ann.add("My deal Aurora is worth 5.").ids
@@ -104,6 +115,25 @@ def test_answer_is_erased_with_a_value_that_its_query_has_read(db, model, query)
 
     assert erase_and_compare(db, ids=[document]) == {}
     assert [answer.id for answer in db.user(ANN).answers()] == [other.id]
+
+
+@pytest.mark.parametrize("other_nodes", [1, MAX_LINKED_NODES + 50], ids=["linked", "too many to link"])
+def test_answer_is_erased_with_a_value_of_a_version_that_was_emptied_before(db, model, other_nodes):
+    db.execute("UNWIND range(1, $n) AS n CREATE (:Company {name: 'Works ' + n, boss: 'Al'})", n=other_nodes)
+    db.execute("CREATE (:Company {name: 'Norvik', boss: 'Al'})")
+    leadership = put(db, "Norvik is run by Odile.", key="leadership")
+    catalog = put(db, "Norvik makes quorls.", key="catalog")
+    repeating = model.ask(db.user(ANN), "MATCH (c:Company) RETURN reverse(max(c.products[0])) AS product")
+    assert "slrouq" in repeating.text
+
+    # Each version with the product has the boss too.
+    db.remove_document("catalog", domain="organization")
+    wait_for_nodes(db)
+    erase_and_compare(db, ids=[leadership])
+    assert [answer.id for answer in db.user(ANN).answers()] == [repeating.id]
+
+    erase_and_compare(db, ids=[catalog])
+    assert list(db.user(ANN).answers()) == []
 
 
 def test_answer_is_erased_with_a_relation_that_it_tells(db, model):

@@ -39,9 +39,14 @@ def find_answers_with_values(data: StoredItems, items: Iterable[ReducedItem]) ->
         return {}
 
     def has_read_lost_value(query: AnswerQuery, node: ItemState) -> bool:
+        if node.born > query.position:
+            return False
+        if node.erased:  # An earlier erasure has emptied this version, so it may have had any of the values.
+            return bool(query.properties)
+
         # Rows can have a value in any form, such as its first letters or a sum.
         values = (node.properties.get(name) for name in query.properties)
-        return node.born <= query.position and not set(list_texts(values)).isdisjoint(reduced[node.root].lost_values)
+        return not set(list_texts(values)).isdisjoint(reduced[node.root].lost_values)
 
     roots = np.fromiter(reduced, np.int64)
     nodes = dict(_find_readers(data, roots, has_read_lost_value))
@@ -144,11 +149,13 @@ def _find_unlinked_readers(data: StoredItems, roots: Numbers, test: _QueryTest) 
 
     versions = data.columns.versions(roots, data.columns.position)[1].tolist() if len(answers) else []
     nodes = data.index.items(versions).values()
+    newest = data.items({node.root for node in nodes if node.erased})
     for root, answer in data.items(answers[data.are_of_kind(answers, ANSWER_KIND)]).items():
         if not (query := _read_query(data, answer)):
             continue
         for node in (node for node in nodes if node.root < root and column("died")[node.dense] > query.position):
-            labels = {node.kind, *node.labels}.intersection(query.unlinked_labels)
+            labelled = newest[node.root] if node.erased else node  # An emptied version has lost its labels.
+            labels = {node.kind, *labelled.labels}.intersection(query.unlinked_labels)
             is_foreign = node.domain != "organization" and node.owner not in query.owners
             if labels.difference(query.own_labels if is_foreign else ()) and test(query, node):
                 yield root, node.root

@@ -24,7 +24,11 @@ from memql.types.values import Value
 @dataclass(slots=True)
 class NodeLoss:
     """What one node loses. It keeps the name and the required values of the erased claims in `kept_claims`, since
-    people use it, or since a rule protects it."""
+    people use it, or since a rule protects it.
+
+    `former_values` are those of the erased claims if an earlier erasure has emptied versions of the node. No version
+    may have them any more, but an answer may have read them before.
+    """
 
     node: ItemState
     origin: int
@@ -32,6 +36,7 @@ class NodeLoss:
     kept_claims: list[int] = field(default_factory=list)
     reduction: ReducedItem | None = None
     relations: list[int] = field(default_factory=list)
+    former_values: tuple[str, ...] = ()
 
 
 def find_claims_about(data: StoredItems, roots: Numbers) -> dict[int, int]:
@@ -101,7 +106,8 @@ class _NodeEraser:
 
         applied = rows[column("weight")[rows] == APPLIED]
         self._ever_applied = self._select(column("source")[applied])
-        self._applied = self._select(column("source")[applied[column("died")[applied] == NEVER]])
+        is_current = column("died")[applied] == NEVER
+        self._applied = self._select(column("source")[applied[is_current]])
 
     def _read_claims(self, roots: Numbers) -> dict[int, Claim]:
         items = self._data.items(roots).items()
@@ -139,8 +145,11 @@ class _NodeEraser:
             if properties != node.properties and not node.retired:  # A value may return, since its end is erased.
                 versions.add(node.dense)
             if versions:
-                texts = tuple(sorted({str(as_text(value)) for _, value in lost}))
+                texts = _to_texts(lost)
                 loss.reduction = ReducedItem(node, tuple(sorted(versions)), texts, properties, node.labels, origin)
+
+        if any(version.erased for version in self._versions):
+            loss.former_values = _to_texts(lost)
         return loss
 
     # Values
@@ -218,13 +227,18 @@ class _NodeEraser:
 
                 # People may have written a relation, or corrected it.
                 by_people = data.positions_of_others(column("born")[rows], CONSOLIDATION_ID)
-                kept = column("root")[rows[np.isin(column("born")[rows], by_people)]]
+                is_by_people = np.isin(column("born")[rows], by_people)
+                kept = column("root")[rows[is_by_people]]
                 yield from np.setdiff1d(column("root")[rows], kept).tolist()
 
 
 def _list_values(claims: Sequence[Claim]) -> list[tuple[str, Value]]:
     statements = (claim.statement for claim in claims)
     return [(each.property, each.value) for each in statements if has_property(each) and not each.negated]
+
+
+def _to_texts(values: Sequence[tuple[str, Value]]) -> tuple[str, ...]:
+    return tuple(sorted({str(as_text(value)) for _, value in values}))
 
 
 def _list_members(value: Value) -> list[Value]:

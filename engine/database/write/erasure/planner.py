@@ -167,6 +167,8 @@ class _Planner:
         self._changes: list[AcceptedChange] = []
         self._losses: dict[int, NodeLoss] = {}
         """What typed nodes lose with the claims that have filled them."""
+        self._former_values: dict[int, ReducedItem] = {}
+        """The values of these claims that only answers may still have. They change no version of their node."""
 
     def erase_selected(self, roots: Numbers, *, keep_mentioned_entities: bool) -> None:
         """Erase the selected items. With `keep_mentioned_entities`, entities stay if remaining texts name them."""
@@ -205,7 +207,8 @@ class _Planner:
                 self._take_back_changes(followed)
                 nodes = self._empty_nodes(followed)
                 entities = self._erase_unnamed_entities()
-                answers = self.erase_answers_from(filter(None, self._reduced.values()), dict(self._lost_relations()))
+                reduced = [*self._former_values.values(), *filter(None, self._reduced.values())]
+                answers = self.erase_answers_from(reduced, dict(self._lost_relations()))
                 roots = np.concatenate([nodes, entities, answers])
             if len(roots):  # An entity may have its name from one of these texts, or from a merged entity.
                 self._remaining_names.forget_authors()
@@ -363,13 +366,16 @@ class _Planner:
         """Take what the claims among these items have told out of their nodes. Return the nodes that go."""
         erased_roots: list[int] = []
         for loss in list(find_node_losses(self._data, roots, self._is_erased, self._principal)):
-            if self._is_copy(loss.node):
+            node, root = loss.node, loss.node.root
+            # A partition does this too: its home changes no version for these values, so it hears nothing of them.
+            if values := loss.former_values:
+                self._former_values[root] = ReducedItem(node, (), values, node.properties, node.labels, loss.origin)
+            if self._is_copy(node):
                 continue
-            root = loss.node.root
             self._losses[root] = loss
             self._reduced[root] = loss.reduction
             if loss.is_erased:
-                self._erase(ErasedItem(loss.node, "derived", loss.origin))
+                self._erase(ErasedItem(node, "derived", loss.origin))
                 erased_roots.append(root)
         return np.array(erased_roots, np.int64)
 
