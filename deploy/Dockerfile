@@ -2,11 +2,11 @@
 #
 #   docker build -f deploy/Dockerfile -t memql .
 
-ARG BASE=docker.io/library/debian:13-slim
+ARG BASE=docker.io/library/python:3.14-slim-trixie
 
 FROM ${BASE} AS runtime
 RUN apt-get update \
-    && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends ca-certificates curl python3 tini \
+    && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends ca-certificates curl tini \
     && rm -rf /var/lib/apt/lists/*
 ENV PATH=/usr/local/lib/memql/bin:$PATH \
     HF_HUB_DISABLE_TELEMETRY=1 \
@@ -14,9 +14,7 @@ ENV PATH=/usr/local/lib/memql/bin:$PATH \
     MEMQL_PARSER_DIRECTORY=/usr/local/share/memql/en-core-web-sm
 
 FROM runtime AS build
-RUN apt-get update \
-    && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends python3-venv \
-    && python3 -m venv /usr/local/lib/memql
+RUN python3.14 -m venv /usr/local/lib/memql
 WORKDIR /usr/src/memql
 # The lock file includes the extras. It is copied first, so that a change of the sources doesn't install it again.
 COPY requirements.lock .

@@ -31,7 +31,7 @@ jobs:
       - uses: actions/setup-python@v5
         id: python
         with:
-          python-version: "3.12"
+          python-version-file: .python-version
       - run: ./run test-adapters ${{ matrix.suite }}
         env:
           MEMQL_PYTHON: ${{ steps.python.outputs.python-path }}

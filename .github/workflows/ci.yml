@@ -27,7 +27,7 @@ jobs:
       image: debian:12
       options: --init --shm-size 10g
     steps:
-      - run: apt-get update && apt-get install -y bzip2 ca-certificates curl git procps python3-venv
+      - run: apt-get update && apt-get install -y bzip2 ca-certificates curl git procps
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0
@@ -35,9 +35,13 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/setup-node@v4
         with:
-          node-version: 22
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
+      # Debian's own Python is too old.
+      - run: |
+          micromamba create --yes --prefix /opt/python --channel conda-forge "python=$(cat .python-version)"
+          echo /opt/python/bin >>"$GITHUB_PATH"
       - run: .ci/run ${{ inputs.options }}

@@ -1,4 +1,4 @@
-# The quick tests on each Python and system that MemQL can be installed on. ci.yml runs all checks on one of them.
+# The quick tests on each system that MemQL can be installed on. ci.yml runs all checks on one of them.
 name: Platforms
 
 on:
@@ -18,10 +18,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        system: [ubuntu-latest, macos-15]
-        python: ["3.11", "3.12", "3.13", "3.14"]
-        include:
-          - { system: ubuntu-24.04-arm, python: "3.12" }
+        system: [ubuntu-latest, ubuntu-24.04-arm, macos-15]
     runs-on: ${{ matrix.system }}
     timeout-minutes: 45
     steps:
@@ -31,11 +28,11 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v4
         with:
-          node-version: 22
+          node-version: 26
       - uses: actions/setup-python@v5
         id: python
         with:
-          python-version: ${{ matrix.python }}
+          python-version-file: .python-version
       - run: ./run test && ./run test tests -m "not slow"
         env:
           MEMQL_PYTHON: ${{ steps.python.outputs.python-path }}

@@ -40,10 +40,10 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-python@v5
         with:
-          python-version: "3.13"
+          python-version-file: .python-version
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
       - name: Build the Python packages
         run: |
           python -m pip install build twine
@@ -149,7 +149,7 @@ jobs:
       # Trusted publishing needs npm 11.5.1 or later, which comes with this version.
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
       # The trusted publisher must have "Allow npm publish". By default it may only stage, and this gets status 403.
       - run: npm publish ./dist/npm/*.tgz --access public
 

@@ -1,4 +1,4 @@
-"""A server whose Python can't import Kùzu, as on a Mac with Python 3.14."""
+"""A server whose Python can't import Kùzu, as on a Mac."""
 
 import sys
 

@@ -21,7 +21,11 @@ class Authority:
         self._key = ec.generate_private_key(ec.SECP256R1())
         self._name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "test authority")])
         self.file = directory / "authority.pem"
-        certificate = self._sign(self._name, self._key, x509.BasicConstraints(ca=True, path_length=None))
+        usage = x509.KeyUsage(
+            digital_signature=False, content_commitment=False, key_encipherment=False, data_encipherment=False,
+            key_agreement=False, key_cert_sign=True, crl_sign=True, encipher_only=False, decipher_only=False,
+        )  # fmt: skip
+        certificate = self._sign(self._name, self._key, x509.BasicConstraints(ca=True, path_length=None), usage)
         self.file.write_bytes(certificate)
 
     def _sign(self, name: x509.Name, key: ec.EllipticCurvePrivateKey, *extensions: x509.ExtensionType) -> bytes:
@@ -29,8 +33,13 @@ class Authority:
         builder = x509.CertificateBuilder(
             self._name, name, key.public_key(), x509.random_serial_number(), now - MINUTE, now + 60 * MINUTE
         )
-        for extension in extensions:
-            builder = builder.add_extension(extension, critical=False)
+
+        # Python accepts only certificates that follow RFC 5280, which asks for these identifiers and marks.
+        subject = x509.SubjectKeyIdentifier.from_public_key(key.public_key())
+        issuer = x509.AuthorityKeyIdentifier.from_issuer_public_key(self._key.public_key())
+        critical_types = (x509.BasicConstraints, x509.KeyUsage) if name.rdns else x509.SubjectAlternativeName
+        for extension in (*extensions, subject, issuer):
+            builder = builder.add_extension(extension, critical=isinstance(extension, critical_types))
         return builder.sign(self._key, hashes.SHA256()).public_bytes(serialization.Encoding.PEM)
 
     def issue(self, name: str) -> tuple[Path, Path]:

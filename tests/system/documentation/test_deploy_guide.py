@@ -82,8 +82,7 @@ def operator() -> Iterator[Operator]:
         if (console := ROOT / "web" / "dist").is_dir() and not os.environ.get("MEMQL_FRESH"):
             shutil.copytree(console, machine.path(f"{CLONE}/web/dist"))
         machine.run(f"sudo chown -R {USER}: .")
-        if micromamba := shutil.which("micromamba"):  # for the parser's model, where Hugging Face doesn't give it
-            shutil.copy(micromamba, machine.path("/usr/local/bin"))
+        shutil.copy(shutil.which("micromamba"), machine.path("/usr/local/bin"))
         yield Operator(machine)
 
 
@@ -104,6 +103,7 @@ def sign_out(page: Page, principal: str, role: str) -> None:
 def install(operator: Operator) -> str:
     """Do the steps 1 to 5, and return the link of the invitation."""
     operator.follow("On one Debian machine")
+    operator.follow("Step 1: Install", has_network=True)
     operator.follow("Step 1: Install", has_network=True)
     operator.follow("Step 2: Settings and models", has_network=True)
     operator.follow("Step 2: Settings and models")
@@ -175,7 +175,7 @@ def check_restore(operator: Operator, page: Page) -> None:
 
 def check_upgrade(operator: Operator) -> None:
     """The guide describes it in words."""
-    installation = read_examples("guides/deploy.md")[1].splitlines()[-3:]
+    installation = read_examples("guides/deploy.md")[2].splitlines()[-3:]
     operator.machine.run("memql backup; sudo systemctl stop memql; rm -r dist")
     operator.machine.run("\n".join(installation), has_network=True)
     operator.machine.run(f"sudo systemctl start memql; {WAIT_UNTIL_READY}")
@@ -195,6 +195,7 @@ def check_unit(operator: Operator) -> None:
 @pytest.mark.timeout(1200)
 @pytest.mark.installation
 @pytest.mark.needs_program("debootstrap", "apt-get install debootstrap")
+@pytest.mark.needs_program("micromamba", "see https://mamba.readthedocs.io")
 @pytest.mark.needs_program("systemd-nspawn", "apt-get install systemd-container")
 def test_guides_lead_to_a_server_in_production(operator: Operator) -> None:
     link = install(operator)
