@@ -47,8 +47,6 @@ CITATION_REQUEST = (
 )
 
 _Run = TypeVar("_Run")
-_Value = TypeVar("_Value")
-_Part = TypeVar("_Part")
 UserSelector = User | Callable[[_Run], User]
 """A user, or a function that returns the user of a run."""
 Placement = Literal["user", "system"]
@@ -97,21 +95,21 @@ class PendingValues[Value]:
     MAX_COUNT = 1_000
 
     def __init__(self) -> None:
-        self._values: dict[tuple[User, str], _Value] = {}
+        self._values: dict[tuple[User, str], Value] = {}
         self._lock = ProcessLock()
 
-    def put(self, user: User, question: str, value: _Value) -> None:
+    def put(self, user: User, question: str, value: Value) -> None:
         with self._lock:
             self._values.pop((user, question), None)
             self._values[user, question] = value
             if len(self._values) > self.MAX_COUNT:  # Runs that fail leave theirs.
                 del self._values[next(iter(self._values))]
 
-    def get(self, user: User, question: str) -> _Value | None:
+    def get(self, user: User, question: str) -> Value | None:
         with self._lock:
             return self._values.get((user, question))
 
-    def take(self, user: User, question: str) -> _Value | None:
+    def take(self, user: User, question: str) -> Value | None:
         with self._lock:
             return self._values.pop((user, question), None)
 
@@ -147,13 +145,13 @@ def check_placement(placement: Placement) -> Placement:
     return placement
 
 
-def insert_part[Part](parts: Sequence[_Part], context: _Part, *, is_cached: bool) -> list[_Part]:
+def insert_part[Part](parts: Sequence[Part], context: Part, *, is_cached: bool) -> list[Part]:
     """Return the parts of a user's message with the context. It comes first, so that the model reads the request last,
     unless a part `is_cached`: in the next turn, the message must begin as it does now."""
     return [*parts, context] if is_cached else [context, *parts]
 
 
-def select_user[Run](selector: UserSelector[_Run], run: _Run) -> User:
+def select_user[Run](selector: UserSelector[Run], run: Run) -> User:
     user = selector(run) if callable(selector) else selector
     if not isinstance(user, User):
         raise TypeError(f"expected db.user(…) of memql.open or memql.connect, not {type(user).__name__}")
@@ -161,7 +159,7 @@ def select_user[Run](selector: UserSelector[_Run], run: _Run) -> User:
 
 
 async def call_tool[Run](
-    selector: UserSelector[_Run] | Database, run: _Run, options: ToolOptions, name: str, arguments: Any, key: str | None
+    selector: UserSelector[Run] | Database, run: Run, options: ToolOptions, name: str, arguments: Any, key: str | None
 ) -> str:
     """Call a tool of a service, or of the user of a run. Listing the tools can take a request too."""
     owner = selector if isinstance(selector, Database) else select_user(selector, run)
@@ -169,12 +167,12 @@ async def call_tool[Run](
     return await asyncio.to_thread(lambda: owner.tools(**options).call(name, arguments, idempotency_key=key))
 
 
-def list_tools[Run](selector: UserSelector[_Run] | Database, options: ToolOptions) -> list[Tool]:
+def list_tools[Run](selector: UserSelector[Run] | Database, options: ToolOptions) -> list[Tool]:
     """Return the tools to offer. Those with `@tool` depend on the user, whom a function names only during a run."""
     return list(selector.tools(**options)) if isinstance(selector, User | Database) else select_tools(options)
 
 
-def limit_to_listed[Run](selector: UserSelector[_Run] | Database, options: ToolOptions) -> ToolOptions:
+def limit_to_listed[Run](selector: UserSelector[Run] | Database, options: ToolOptions) -> ToolOptions:
     """Return the options for a call of one of `list_tools`. A field with `@tool` that wasn't listed must not take the
     place of a tool that was."""
     return options if isinstance(selector, User | Database) else {"names": DEFAULT_NAMES, **options}
@@ -192,7 +190,7 @@ def recall_context(
     return read_in_time(user, read, options.get("context_timeout")) or Recall(quote(MISSING_CONTEXT))
 
 
-def read_in_time[Value](user: User, read: Callable[[], _Value], seconds: float | None) -> _Value | None:
+def read_in_time[Value](user: User, read: Callable[[], Value], seconds: float | None) -> Value | None:
     """Return what `read` returns. Log a warning and return None if that takes more than `seconds`, or if the server is
     overloaded. By default, there is no limit for the server of a directory, whose first requests load the models."""
     if seconds is None:

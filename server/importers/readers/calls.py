@@ -4,7 +4,7 @@ its items. Whatever the file's format, a payload is a message with Anthropic's c
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from typing import Any, TypeVar
+from typing import Any
 
 from memql.text.call_formats import OFF_RECORD_FIELD, ToolCall, ToolResult, parse_json, read_calls, read_results
 from memql.text.excerpts import create_excerpt
@@ -14,17 +14,15 @@ from server.importers.lines import EventLine, Location
 VALUE_CHARACTERS = 20_000
 """What a payload keeps of the arguments of a call, and of its result."""
 
-_Record = TypeVar("_Record")
-
 
 def add_calls[Record](
-    record: _Record,
+    record: Record,
     calls: Sequence[ToolCall],
     results: Sequence[ToolResult],
     *,
     has_words: bool,
     is_off_record: bool = False,
-) -> _Record | EventLine:
+) -> Record | EventLine:
     """Return the line of a message with the form that it has where calls are read. Unless it `has_words`, its text
     only describes the calls or results."""
     if not isinstance(record, EventLine) or not (calls or results) or "payload" in record.event:
