@@ -127,7 +127,7 @@ def _name_operation(execution: Execution) -> str:
         return name[:_MAX_NAME_CHARACTERS]
     assert execution.graphql_document
     operation = graphql.get_operation_ast(execution.graphql_document)
-    first = operation.selection_set.selections[0] if operation else None
+    first = next(iter(operation.selection_set.selections), None) if operation else None
     return first.name.value if isinstance(first, graphql.FieldNode) else "anonymous"
 
 

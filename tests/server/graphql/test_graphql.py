@@ -167,6 +167,11 @@ async def test_relations_are_returned_with_both_ends(caller: Any) -> None:
     assert relation == {"id": relations[1], "kind": "MENTIONS", "target": {"name": "tea"}}
 
 
+@pytest.mark.parametrize("operation", ["{ }", "mutation { }"])
+async def test_operation_without_fields_has_an_empty_result(caller: Any, operation: str) -> None:
+    assert await caller.ask(operation) == {}
+
+
 async def test_selections_of_the_same_field_are_merged(caller: Any) -> None:
     """Fragments may request different subfields of it. Other types may use the same alias with other arguments."""
     _, memory = await record_example(caller)
