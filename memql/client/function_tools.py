@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import annotationlib
 import dataclasses
 import inspect
 import json
@@ -53,7 +54,9 @@ def describe_functions(functions: Iterable[Callable[..., object]]) -> dict[str, 
 
 def _describe_function(function: Callable[..., object]) -> FunctionTool:
     name = function.__name__
-    parameters = dict(inspect.signature(function).parameters)
+    # An annotation may name what is only imported for type checkers.
+    signature = inspect.signature(function, annotation_format=annotationlib.Format.FORWARDREF)
+    parameters = dict(signature.parameters)
     takes_key = parameters.pop(KEY_PARAMETER, None) is not None
     namespace = getattr(inspect.unwrap(function), "__globals__", {})
 
@@ -89,7 +92,7 @@ def _resolve_hint(parameter: inspect.Parameter, namespace: dict[str, Any], place
 def _allows_none(hint: Any) -> bool:
     if typing.get_origin(hint) is Annotated:
         return _allows_none(typing.get_args(hint)[0])
-    return typing.get_origin(hint) in (typing.Union, types.UnionType) and type(None) in typing.get_args(hint)
+    return typing.get_origin(hint) is typing.Union and type(None) in typing.get_args(hint)
 
 
 def _describe_type(hint: Any, place: str) -> dict[str, Any]:
@@ -104,7 +107,7 @@ def _describe_type(hint: Any, place: str) -> dict[str, Any]:
     if origin is Annotated:
         texts = [member for member in members[1:] if isinstance(member, str)]
         return _describe_type(members[0], place) | ({"description": " ".join(texts)} if texts else {})
-    if origin in (typing.Union, types.UnionType) and len(members) == 1:
+    if origin is typing.Union and len(members) == 1:
         return _describe_type(members[0], place)
     if origin is Literal and set(map(type, members)) in ({str}, {int}):
         return {"type": _SCALARS[type(members[0])], "enum": members}
