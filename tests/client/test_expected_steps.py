@@ -206,7 +206,12 @@ def test_memory_outside_a_filter_the_kinds_or_the_room(ann):
     ("step", "text", "remedy"),
     [
         ("relevance", "Which car do I drive?", "`minRelevance: 0`"),
-        ("match_limit", "Write a haiku about the roofs of a town in winter.", "`minRelevance: 0`"),
+        # Its relevance is a tenth above the least one, since processors round an embedding differently.
+        (
+            "match_limit",
+            "Write a sonnet in the style of Keats about the snow on the roofs of a medieval town.",
+            "`minRelevance: 0`",
+        ),
         ("not_requested", "", "its words"),
     ],
 )

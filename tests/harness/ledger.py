@@ -53,8 +53,12 @@ class Ledger:
         self.journal: Journal
         self.index: ItemIndex
         self.journal, self.index = journal_and_index
-        self.columns = Columns(self.index, self.journal.position)
-        self.adjacency = Adjacency(self.index, self.columns, self.journal.position)
+        try:
+            self.columns = Columns(self.index, self.journal.position)
+            self.adjacency = Adjacency(self.index, self.columns, self.journal.position)
+        except Exception:  # The index is damaged.
+            self.journal.close()
+            raise
         self.committer = Committer(
             self.journal, self.index, self.columns, self.adjacency, Environment(clock, limits), lambda records: None
         )  # fmt: skip

@@ -4,11 +4,11 @@ import asyncio
 import http.client
 import os
 import re
-import select
 import signal
 import time
 from collections.abc import Iterator
 from contextlib import ExitStack, closing
+from pathlib import Path
 from threading import Event, Thread
 from typing import Any
 
@@ -227,14 +227,21 @@ def test_a_killed_process_loses_no_acknowledged_write(server: ServerProcess, con
 
 
 @pytest.mark.slow
+def has_ended(pid: int) -> bool:
+    """A process whose parent was killed may remain as a zombie. Its files are closed when its last thread has ended."""
+    try:
+        status = Path(f"/proc/{pid}/status").read_text()
+    except FileNotFoundError, ProcessLookupError:
+        return True
+    return "State:\tZ" in status and "Threads:\t1\n" in status
+
+
 def test_all_processes_end_with_the_supervisor(server: ServerProcess, connections: list[Connection]) -> None:
     """So another server can use the data directory. Linux takes a moment to end them, in which a forked server would
     start and find its port taken."""
-    processes = [os.pidfd_open(connection.find_process()) for connection in connections]
+    pids = [connection.find_process() for connection in connections]
     server.kill()
-    for process in processes:
-        assert select.select([process], [], [], MAX_SECONDS)[0], "a process still runs"
-        os.close(process)
+    wait_until(lambda: all(map(has_ended, pids)))
     server.start()
     for tenant in TENANTS:
         with closing(Connection(server)) as connection:
