@@ -20,7 +20,7 @@ def compose_chats(count: int, seed: int = 0) -> Iterator[Mapping[str, Any]]:
     parts, rng = tomllib.loads((CHATS / "parts.toml").read_text("utf-8")), np.random.default_rng(seed)  # noqa: TID251
 
     def sample(options: Sequence[Any], size: int = 1) -> list[Any]:
-        return [options[index] for index in rng.permutation(len(options))[:size]]
+        return [options[index] for index in rng.permutation(len(options))[:size].tolist()]
 
     for number in range(count):
         (secret, reply, name), other_secret = sample(parts["secrets"], 2)

@@ -213,7 +213,9 @@ def format_report(title: str, network: Network, examples: Sequence[Example]) -> 
 def _format_row(name: str, true: NDArray[np.bool_], found: NDArray[np.bool_]) -> Iterator[str]:
     if count := int(true.sum()):
         right = int((true & found).sum())
-        precision, f1 = right / max(1, found.sum()), 2 * right / (count + found.sum())
+        found_count = int(found.sum())
+        precision = right / max(1, found_count)
+        f1 = 2 * right / (count + found_count)
         yield f"{name:16} {precision:9.2f} {right / count:6.2f} {f1:5.2f} {count:9}"
 
 

@@ -66,7 +66,8 @@ class Adapter:
 
     def read_difference(self, name: str) -> NDArray[np.float32] | None:
         if f"{name}.left" in self.arrays:
-            return self.arrays[f"{name}.left"] @ self.arrays[f"{name}.right"]
+            product: NDArray[np.float32] = self.arrays[f"{name}.left"] @ self.arrays[f"{name}.right"]
+            return product
         return self.arrays.get(name)
 
 

@@ -79,7 +79,8 @@ class CoMentions:
         pairs, indexes, counts = np.unique(keys, return_inverse=True, return_counts=True)
         turns = rank_in_groups(keys)
         order = np.lexsort((-memories, -counts[indexes], turns))
-        queue = memories[order[turns[order] < _MEMORIES_PER_PAIR]]
+        has_turn = turns[order] < _MEMORIES_PER_PAIR
+        queue = memories[order[has_turn]]
         queue = queue[np.sort(np.unique(queue, return_index=True)[1])]
         read = list(read_named_sentences(self._view, queue, self._max_characters))
 
@@ -90,7 +91,8 @@ class CoMentions:
         left, right = find_sorted(numbers, numbers)
         named = self._to_keys(roots[left], roots[right])
         is_wanted = (left < right) & np.isin(named, pairs)
-        shares = 1 / (sizes[numbers[left[is_wanted]]] - 1)
+        wanted_numbers = numbers[left[is_wanted]]
+        shares = 1 / (sizes[wanted_numbers] - 1)
         sums = np.bincount(np.searchsorted(pairs, named[is_wanted]), shares, len(pairs))
         read_counts = np.bincount(indexes[np.isin(memories, queue[: len(read)])], minlength=len(pairs))
         weighed = self._weigh(pairs, sums * counts / np.maximum(read_counts, 1))

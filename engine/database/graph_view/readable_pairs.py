@@ -33,7 +33,8 @@ def choose_entities(pairs: Pairs, memory_counts: Numbers, limit: int) -> Numbers
         own = slice(starts[best], starts[best] + partner_counts[best])
         np.maximum.at(gains, partners[own], _ATTACHED_FACTOR * scores[own] * ~is_chosen[partners[own]])
     # The last one may have begun a group for which there is no room.
-    chosen: Numbers = roots[np.unique(ends[is_chosen[ends].all(axis=1)])]
+    has_both_ends = is_chosen[ends].all(axis=1)
+    chosen: Numbers = roots[np.unique(ends[has_both_ends])]
     return chosen
 
 

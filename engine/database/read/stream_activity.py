@@ -26,5 +26,6 @@ def measure_activity(scope: Scope) -> StreamActivity:
     order = np.argsort(times, kind="stable")
     first, last = np.zeros(scope.count, np.int64), np.zeros(scope.count, np.int64)
     last[streams[order]] = times[order]
-    first[streams[order[::-1]]] = times[order[::-1]]
+    newest_first = order[::-1]
+    first[streams[newest_first]] = times[newest_first]
     return StreamActivity(np.bincount(streams, minlength=scope.count), first, last)

@@ -74,7 +74,8 @@ def read_sentence_links(view: ReadView, items: Iterable[ItemState]) -> Mapping[i
     """Return the links of these items to sentences, in the order in which those were said, by the items' roots."""
     steps, columns = view.expand([item.root for item in items], "out", _link_kinds(view)), view.scope.columns
     order = np.lexsort((steps.ends, rank_memories(view, steps.ends), columns.column("valid_from")[steps.ends]))
-    order = order[columns.column("kind")[steps.ends[order]] == columns.codes.get("Memory", -1)]
+    is_memory = columns.column("kind")[steps.ends[order]] == columns.codes.get("Memory", -1)
+    order = order[is_memory]
     links: defaultdict[int, list[SentenceLink]] = defaultdict(list)
     for relation in view.relations(steps.rows[order].tolist()):
         start, end = relation.properties.get("start"), relation.properties.get("end")

@@ -218,7 +218,8 @@ class SearchScorer:
         ranked = strength if self._question else proximity
         root = self._view.scope.columns.column("root")
         for candidates in map(np.flatnonzero, self._groups):
-            reached = candidates[proximity[root[candidates]] > 0]
+            is_reached = proximity[root[candidates]] > 0
+            reached = candidates[is_reached]
             order = np.lexsort((reached, -ranked[root[reached]]))[: self._max_candidates]
             self._add_hits(signal, reached[order])
         own = Signal("graph", signal.weight, lambda dense_ids: proximity[root[dense_ids]], 1.0)

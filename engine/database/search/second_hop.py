@@ -272,4 +272,5 @@ def _score_bridges(targets: Numbers, bridges: Sequence[Bridge]) -> tuple[Numbers
         is_better = own_gains > gains[rows]
         gains[rows[is_better]], best[rows[is_better]] = own_gains[is_better], number
     indexes = np.flatnonzero(gains > -np.inf)
-    return indexes, {name: each[indexes] for name, each in signals.items()}, [bridges[it].way for it in best[indexes]]
+    ways = [bridges[number].way for number in best[indexes].tolist()]
+    return indexes, {name: each[indexes] for name, each in signals.items()}, ways

@@ -77,9 +77,8 @@ class ChatReader:
         """Return the roots of all events of a stream, also of ended ones, ascending."""
         columns = self._view.scope.columns
         versions = columns.by_stream.find([stream], self._view.scope.count)
-        roots: Numbers = np.unique(
-            columns.column("root")[versions[columns.column("kind")[versions] == columns.codes["Event"]]]
-        )
+        is_event = columns.column("kind")[versions] == columns.codes["Event"]
+        roots: Numbers = np.unique(columns.column("root")[versions[is_event]])
         return roots
 
     def list_earlier_versions(self, event: ItemState) -> list[ItemState]:

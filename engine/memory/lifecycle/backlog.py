@@ -116,7 +116,10 @@ class Backlog:
         codes = _to_codes(columns, excluded if among is None else among - excluded)
         counts = np.bincount(owners[np.isin(owners, codes, invert=among is None)])
         waiting = np.flatnonzero(counts)
-        return columns.names[int(waiting[np.argmin(counts[waiting])])] if len(waiting) else None
+        if not len(waiting):
+            return None
+        shortest = np.argmin(counts[waiting])
+        return columns.names[int(waiting[shortest])]
 
     def find_short_queues(self, columns: Columns, among: Set[str], max_count: int) -> set[str]:
         """Return those of the owners that have events, but at most `max_count`."""

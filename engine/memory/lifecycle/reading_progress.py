@@ -85,7 +85,8 @@ def list_events(scope: Scope, ranges: Ranges) -> Numbers:
     starts, ends = np.array([ranges[each] for each in streams])[np.searchsorted(streams, column("stream")[versions])].T
     versions = versions[(starts < versions) & (versions <= ends)]
     is_visible: Mask = scope.visible_versions(column("root")[versions]) == versions
-    return np.sort(versions[is_visible])
+    visible: Numbers = np.sort(versions[is_visible])
+    return visible
 
 
 def is_read(columns: Columns, event: int) -> bool:

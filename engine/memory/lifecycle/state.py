@@ -72,7 +72,8 @@ class ConsolidationState:
         new_events, self._last_event_version = _read_versions(scope, "Event", self._last_event_version)
         new_events = scope.columns.remove_copies(new_events)
         if is_first_read:  # the first read since the tenant was opened
-            new_events = new_events[new_events > _stream_progress(scope)[scope.columns.column("stream")[new_events]]]
+            new_streams = scope.columns.column("stream")[new_events]
+            new_events = new_events[new_events > _stream_progress(scope)[new_streams]]
         backlog = self.backlog.extend(scope.columns, new_events, scope.position)
 
         # A read may show a put just before or after it is known to be deferred.
@@ -183,7 +184,8 @@ class ConsolidationState:
 def find_pending_events(scope: Scope) -> Numbers:
     """Return the dense ids of the visible events that are not consolidated yet."""
     events = scope.columns.remove_copies(np.flatnonzero(scope.visible_of_kinds("Event")))
-    pending: Numbers = events[events > _stream_progress(scope)[scope.columns.column("stream")[events]]]
+    streams = scope.columns.column("stream")[events]
+    pending: Numbers = events[events > _stream_progress(scope)[streams]]
     return pending
 
 

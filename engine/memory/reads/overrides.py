@@ -199,7 +199,8 @@ def tell_erased_facts(view: ReadView, dense_ids: Numbers) -> Mask:
     for event in np.unique(events[is_erased]).tolist():
         quoting, end = derived[origins == event], ends[events[is_erased] == event].max()
         indexes, versions = columns.versions(quoting, columns.position)
-        is_shortened = np.isin(roots, quoting[indexes[born[versions] == end]]) & (born[dense_ids] >= end)
+        shortened_indexes = indexes[born[versions] == end]
+        is_shortened = np.isin(roots, quoting[shortened_indexes]) & (born[dense_ids] >= end)
         result |= np.isin(roots, [event, *quoting]) & ~is_shortened
     result &= kinds[roots] != fact_code
     return result

@@ -89,5 +89,6 @@ def read_pin(view: ReadView, item: ItemState) -> bool | None:
 def find_statements_start(columns: Columns, owner: str, domain: str) -> int | None:
     """Return the position from which the statements of an owner and domain are stored; None if they aren't yet."""
     versions, starts = columns.find_versions("owner", owner, columns.count), columns.state.get(STATEMENTS_STATE, {})
-    streams = np.unique(columns.column("stream")[versions[columns.column("domain")[versions] == DOMAINS.index(domain)]])
+    is_in_domain = columns.column("domain")[versions] == DOMAINS.index(domain)
+    streams = np.unique(columns.column("stream")[versions[is_in_domain]])
     return min((int(starts[stream]) for stream in streams.tolist() if stream in starts), default=None)

@@ -131,7 +131,8 @@ class StoredClaims:
         adjacency = self.view.adjacency
         roots = np.array([claim.item.root for claim in claims], np.int64)
         rows = adjacency.find_current(roots, "out", kind, self.view.position)
-        return set(adjacency.column("target")[rows[~adjacency.column("erased")[rows]]].tolist())
+        remaining_rows = rows[~adjacency.column("erased")[rows]]
+        return set(adjacency.column("target")[remaining_rows].tolist())
 
     def find_former_nodes(self, claim: Claim, kind: str) -> set[int]:
         """Return the roots of the nodes to which a claim is or was linked."""

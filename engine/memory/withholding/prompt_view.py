@@ -112,7 +112,8 @@ class WithheldVersions:
         """Return the versions to take out of the scope."""
         versions, roots, verdicts = self._versions, self._column("root"), self._screening.verdicts
         events = versions[self._has_kind(versions, "Event")]
-        events = events[verdicts[roots[events]] != Verdict.CLEAN]
+        is_unclean = verdicts[roots[events]] != Verdict.CLEAN
+        events = events[is_unclean]
         unclean = self.screened[verdicts[self.screened] != Verdict.CLEAN]
         spans: dict[int, Sequence[Span]] = {}
         for dense in (*unclean.tolist(), *roots[events].tolist()):
@@ -122,7 +123,8 @@ class WithheldVersions:
         echoes = [*self._find_echoes_of_erased()]
         spans |= dict.fromkeys(echoes, ALL)
         # Consolidation writes the facts of a message before its memory.
-        unread = roots[events][verdicts[roots[events]] == Verdict.UNSCREENED]
+        is_unscreened = verdicts[roots[events]] == Verdict.UNSCREENED
+        unread = roots[events][is_unscreened]
         following = [*self._find_derived(spans), *self._find_named(spans), *self._follow(unread, "target", "Fact")]
         following += self._follow(unread, "target", CLAIM_KIND).tolist()
         following += self._find_filled(np.array(following, np.int64))

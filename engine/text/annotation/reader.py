@@ -86,7 +86,8 @@ class _Model:
     producer: str
 
     def apply(self, layer: str, rows: NDArray[np.float32]) -> NDArray[np.float32]:
-        return rows @ self.layers[f"{layer}.weight"].T + self.layers[f"{layer}.bias"]
+        outputs: NDArray[np.float32] = rows @ self.layers[f"{layer}.weight"].T + self.layers[f"{layer}.bias"]
+        return outputs
 
 
 class Reader:

@@ -255,7 +255,8 @@ class Adjacency:
         for limit in (4 * max_relations, 0):
             rows = self.ends["target"].find(target, np.setdiff1d(roots, hubs), limit)
             rows = rows[self.are_of_kinds(rows, [kind]) & self.is_current(scope, rows)]
-            ends, counts = np.unique(target[rows[scope.visible_versions(source[rows]) > 0]], return_counts=True)
+            has_visible_source = scope.visible_versions(source[rows]) > 0
+            ends, counts = np.unique(target[rows[has_visible_source]], return_counts=True)
             hubs = np.union1d(hubs, ends[counts > max_relations])
             if self.estimate_counts(np.setdiff1d(roots, hubs)).max(initial=0) <= limit:
                 break

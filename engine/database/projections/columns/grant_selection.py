@@ -12,7 +12,7 @@ import numpy as np
 from engine.database.journal.item_index import ItemIndex
 from engine.database.projections.columns.adjacency import Adjacency
 from engine.database.projections.columns.end_index import find_sorted
-from engine.database.projections.columns.version_columns import Columns, Numbers
+from engine.database.projections.columns.version_columns import Columns, Mask, Numbers
 from engine.model.grant import Grant
 from engine.model.state import NEVER
 from memql.catalog.kinds import SHAREABLE_KINDS
@@ -71,7 +71,7 @@ class GrantSelector:
             np.minimum.at(since, facts[indexes], _look_up(starts, column("stream")[events]))
         else:
             since = np.full(len(versions), min(grant.born for grant in grants))
-        is_selected = column("died")[versions] > since
+        is_selected: Mask = column("died")[versions] > since
         versions, since = versions[is_selected], since[is_selected]
         if not form.includes_sources:
             return versions

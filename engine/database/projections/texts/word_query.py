@@ -429,7 +429,8 @@ def _select_best(hits: Hits, mask: Mask | None, limit: int) -> Hits:
     dense, scores = hits
     if mask is not None:
         in_range = np.flatnonzero(dense < len(mask))
-        selection = in_range[mask[dense[in_range]]]
+        is_selected = mask[dense[in_range]]
+        selection = in_range[is_selected]
         dense, scores = dense[selection], scores[selection]
     return dense[:limit], scores[:limit]
 

@@ -81,7 +81,7 @@ def normalize(vectors: NDArray[np.float64]) -> UnitVectors | None:
 def mean_direction(rows: UnitVectors) -> UnitVectors:
     """Return the mean of unit vectors, scaled to length one; a single one stays the same to the last bit."""
     total = rows.sum(axis=0, dtype=np.float64)
-    mean: UnitVectors = rows[0] if len(rows) == 1 else total / max(float(np.linalg.norm(total)), _MIN_LENGTH)
+    mean: NDArray[np.floating] = rows[0] if len(rows) == 1 else total / max(float(np.linalg.norm(total)), _MIN_LENGTH)
     return mean.astype(np.float32)
 
 

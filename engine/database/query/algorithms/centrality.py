@@ -61,7 +61,8 @@ def _estimate_betweenness(graph: Subgraph, edges: Edges, sample_count: int, seed
         depths = np.full(count, -1)
         depths[list(chain.from_iterable(layers))] = np.arange(len(layers)).repeat([len(each) for each in layers])
         onward = np.flatnonzero(depths[sources] + 1 == depths[targets])
-        onward = onward[np.argsort(depths[sources[onward]], kind="stable")]
+        by_depth = np.argsort(depths[sources[onward]], kind="stable")
+        onward = onward[by_depth]
         parts = np.split(onward, np.searchsorted(depths[sources[onward]], np.arange(1, len(layers) - 1)))
         steps = [(sources[part], targets[part]) for part in parts]
         # Logarithms, since a large grid has more shortest paths than a float can count.

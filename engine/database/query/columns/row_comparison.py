@@ -226,7 +226,8 @@ def first_rows(column: Column, groups: Indexes, graph: LazyGraph, *, is_descendi
     for keys in (sign * classes, sign * values, rows.astype(np.float64)):
         minimums = np.full(groups.max() + 1, np.inf)
         np.minimum.at(minimums, groups[rows], keys[rows])
-        rows = rows[keys[rows] == minimums[groups[rows]]]
+        is_minimum = keys[rows] == minimums[groups[rows]]
+        rows = rows[is_minimum]
     return rows[sort_order(groups[rows])]
 
 

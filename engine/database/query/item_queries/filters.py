@@ -252,7 +252,8 @@ class _ItemFilterEvaluator(_FilterEvaluator):
         heirs = np.flatnonzero(scope.of_kinds(candidates, "Memory", "Fact"))
         heirs = heirs[lacks_property(self._view, heirs, predicate.name)]
         origins, events = self._find_source_events(np.unique(roots[heirs]))
-        heirs = heirs[self._to_mask(origins)[roots[heirs]]]
+        has_source = self._to_mask(origins)[roots[heirs]]
+        heirs = heirs[has_source]
         matches = items.where(predicate.item_filter, expected_value, candidates & ~self._to_mask(heirs))
         if not len(heirs):
             return matches

@@ -53,7 +53,8 @@ class _Visits:
         earlier_counts = np.bincount(indexes, minlength=len(order))
 
         is_new = np.ones(len(order), np.bool_)
-        is_new[indexes[self._beginnings[places] == beginnings[order[indexes]]]] = False
+        has_same_beginning = self._beginnings[places] == beginnings[order[indexes]]
+        is_new[indexes[has_same_beginning]] = False
         order = order[is_new]
         numbers = np.arange(len(order))
         ranks = numbers - np.maximum.accumulate(numbers * find_group_starts([states], order))

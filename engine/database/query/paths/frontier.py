@@ -162,7 +162,8 @@ class OutwardSearch:
         """Return the states of starts that have ends left to find."""
         if self._missing_ends is None or retention == "all":
             return numbers
-        return numbers[self._missing_ends[self.states.start[numbers]] > 0]
+        lacks_ends = self._missing_ends[self.states.start[numbers]] > 0
+        return numbers[lacks_ends]
 
     def _follow_steps(self, frontier: Numbers) -> tuple[Numbers, Numbers, Numbers, Numbers]:
         """Follow every relation from these states. Returns the source states, the relations, the nodes reached, and the
@@ -210,9 +211,8 @@ class OutwardSearch:
                     scope.last_known_versions(states.node[candidates]), self.operator.time
                 )
                 columns = dict.fromkeys((*final_state.nodes, self.operator.end), nodes)
-                candidates = candidates[
-                    condition.mask(self.batch.take(self.rows[states.start[candidates]]).with_columns(columns))
-                ]
+                start_rows = self.rows[states.start[candidates]]
+                candidates = candidates[condition.mask(self.batch.take(start_rows).with_columns(columns))]
             end_states.append(candidates)
             final_states.append(np.full(len(candidates), number, np.int64))
         ends = PathEnds(np.concatenate(end_states), np.concatenate(final_states))

@@ -160,7 +160,8 @@ class RemainingNames:
         that one does."""
         rows = self._data.current_relation_rows([entity])
         ends = np.stack([self._data.relation_column(name)[rows] for name in ("source", "target")])
-        positions = np.unique(self._data.relation_column("born")[rows[~self._is_erased[ends].any(axis=0)]])
+        has_erased_end = self._is_erased[ends].any(axis=0)
+        positions = np.unique(self._data.relation_column("born")[rows[~has_erased_end]])
         for position in self._data.positions_of_others(positions, CONSOLIDATION_ID):
             record = self._data.record(position)
             if record.command == SupersedeItem.__name__:

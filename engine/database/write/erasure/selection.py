@@ -222,7 +222,8 @@ class _EarlierLives:
 
     def _read_retired(self, versions: Numbers) -> Iterable[ItemState]:
         column = self._data.columns.column
-        items = self._data.items(np.unique(column("root")[versions[column("died")[versions] != NEVER]]))
+        has_ended = column("died")[versions] != NEVER
+        items = self._data.items(np.unique(column("root")[versions[has_ended]]))
         return (item for item in items.values() if item.retired and not item.erased)
 
 

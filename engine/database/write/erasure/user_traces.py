@@ -71,7 +71,8 @@ def _find_written_nodes(data: StoredItems, versions: Numbers, user: str) -> Iter
 
     sources, targets = data.relation_column("source"), data.relation_column("target")
     rows = np.flatnonzero(np.maximum(sources, targets) < len(is_included))
-    rows = rows[is_included[sources[rows]] & is_included[targets[rows]]]
+    has_included_ends = is_included[sources[rows]] & is_included[targets[rows]]
+    rows = rows[has_included_ends]
     positions = np.union1d(columns.column("born")[others], data.relation_column("born")[rows])
 
     for position in data.positions_of_actor(positions, user):

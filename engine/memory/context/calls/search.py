@@ -237,7 +237,8 @@ class CallSearch:
         for span in self._request.question.time_spans:
             if (is_within := (times >= span.start) & (times < span.end)).any():
                 return int(self._streams[versions[is_within][-1]])
-        return int(self._streams[versions[np.lexsort((versions, times))[-1]]])
+        latest = np.lexsort((versions, times))[-1]
+        return int(self._streams[versions[latest]])
 
     @cached_property
     def _versions(self) -> Numbers:

@@ -59,7 +59,8 @@ class ChangeFinder:
         if columns.column("erased")[claims].any():
             changes.claims.update(self._list_waiting().tolist())
 
-        self._add_relations(changes, columns.column("root")[versions[columns.column("erased")[versions]]])
+        erased_versions = versions[columns.column("erased")[versions]]
+        self._add_relations(changes, columns.column("root")[erased_versions])
         if self._after:  # Else all claims have changed.
             self._add_nodes(changes, versions[columns.are_of_kinds(versions, view.catalog.list_own_kinds())])
         return changes
@@ -76,7 +77,8 @@ class ChangeFinder:
         adjacency = view.adjacency
         roots = self._select(np.flatnonzero(view.scope.visible_of_kinds(CLAIM_KIND)), [CLAIM_KIND])
         rows = adjacency.find_current(roots, "out", SUBJECT, view.position)
-        linked = adjacency.column("source")[rows[~adjacency.column("erased")[rows]]]
+        remaining_rows = rows[~adjacency.column("erased")[rows]]
+        linked = adjacency.column("source")[remaining_rows]
         return self._columns.remove_copies(np.setdiff1d(roots, linked))
 
     def _add_relations(self, changes: Changes, erased: Numbers) -> None:
@@ -96,7 +98,8 @@ class ChangeFinder:
         rows = rows[columns.are_of_kinds(sources[rows], [CLAIM_KIND]) & ~columns.are_copies(sources[rows])]
         changes.claims.update(sources[rows].tolist())
         changes.nodes.update(targets[rows[view.adjacency.are_of_kinds(rows, [SUBJECT])]].tolist())
-        changes.emptied_nodes.update(targets[rows[columns.column("erased")[sources[rows]]]].tolist())
+        has_erased_source = columns.column("erased")[sources[rows]]
+        changes.emptied_nodes.update(targets[rows[has_erased_source]].tolist())
 
         types = {relation.type for type_ in view.prompt_rules.extraction.values() for relation in type_.relations}
         for type_ in types if self._after else ():

@@ -186,7 +186,8 @@ def _participants(view: ReadView, stream: int) -> list[str]:
     """Return the names of the authors of a stream's events."""
     columns = view.scope.columns
     versions = columns.by_stream.find([stream], view.scope.count)
-    codes = np.unique(columns.column("author")[versions[columns.column("kind")[versions] == columns.codes["Event"]]])
+    is_event = columns.column("kind")[versions] == columns.codes["Event"]
+    codes = np.unique(columns.column("author")[versions[is_event]])
     return [columns.names[code] for code in codes.tolist() if code]
 
 

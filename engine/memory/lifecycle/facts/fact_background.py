@@ -133,7 +133,8 @@ def _find_similar_facts(view: ReadView, key: GroupKey, vectors: UnitVectors, fac
         return []  # The other rankings remain.
     roots, memories = view.scope.columns.column("root"), group_versions(view, key, "Memory")
     mask = np.zeros(view.scope.count, np.bool_)
-    mask[memories[np.isin(roots[memories], derived.ends)]] = True
+    is_derived = np.isin(roots[memories], derived.ends)
+    mask[memories[is_derived]] = True
     hits = view.stores.vectors.find_similar(
         view.embedder.model, vectors, mask=mask, min_cosine=0.0, limit=_SIMILAR_MEMORIES
     )

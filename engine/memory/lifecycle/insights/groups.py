@@ -129,7 +129,8 @@ def remove_temporary(view: ReadView, versions: Numbers) -> Numbers:
         mask: Mask = (kinds[items] == columns.codes.get("Event", -1)) & (valid_to[items] != FOREVER)
         return mask
 
-    steps = view.expand(np.unique(roots[versions[valid_to[versions] != FOREVER]]), "out", ["DERIVED_FROM"])
+    has_end = valid_to[versions] != FOREVER
+    steps = view.expand(np.unique(roots[versions[has_end]]), "out", ["DERIVED_FROM"])
     is_temporary = is_temporary_event(steps.ends)
     is_lasting = ~is_temporary & (view.scope.visible_versions(steps.ends) > 0)
     derived = np.setdiff1d(steps.origins[is_temporary], steps.origins[is_lasting])

@@ -190,7 +190,7 @@ class _ThemeDescriber:
             "\n".join(self._format_quote(quote) for quote in quotes),
             tags,
             list(dict.fromkeys(memories[quote.memory].id for quote in quotes)),
-            {self._group.memories[members[index]].id: round(float(centrality[index]), 2) for index in evidence},
+            {self._group.memories[int(members[index])].id: round(float(centrality[index]), 2) for index in evidence},
             len(memories),
             months,
             self._find_trend(months),

@@ -47,7 +47,8 @@ def find_window(view: ReadView, key: GroupKey, *, reads_all: bool = False) -> Wi
     current, items = _select_lasting(view, memories), _list_all_versions(view, key, *TRACKED_KINDS)
     new = current[column("born")[current] > position]
     # An item is also erased with a source that was forgotten long before.
-    ends = column("died")[np.concatenate([memories, items[column("erased")[items]]])]
+    erased_items = items[column("erased")[items]]
+    ends = column("died")[np.concatenate([memories, erased_items])]
     ends = ends[(ends > position) & (ends <= view.position)]
     affected = _find_affected_items(view, items, ends, current) if len(ends) else new[:0]
     read = current[np.isin(column("root")[current], find_read_memories(view, key.owner, position))]

@@ -118,7 +118,8 @@ class TurnReader:
         mask[versions[times < memory.valid_from]] = True
         mask[simultaneous[np.cumsum(simultaneous == memory.dense) == 0]] = True
         assert self._wait_for_texts
-        self._wait_for_texts(memory.owner, int(column("born")[versions[mask[versions]]].max(initial=0)))
+        searched_versions = versions[mask[versions]]
+        self._wait_for_texts(memory.owner, int(column("born")[searched_versions].max(initial=0)))
         # Without names, the columns don't tell the person's messages from the assistant's.
         hits, _ = self._view.stores.texts.query(words, frozenset([memory.owner])).search(mask=mask, limit=3 * limit)
         return self.read(hits)[:limit]
