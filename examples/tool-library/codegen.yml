@@ -1,6 +1,6 @@
 schema: ${MEMQL_URL:http://127.0.0.1:8484}/graphql/app
 documents: operations.graphql
-emitLegacyCommonJSImports: false
+importExtension: .js
 generates:
   generated/:
     preset: client
