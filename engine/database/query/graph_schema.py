@@ -85,7 +85,8 @@ class GraphSchema:
             others = np.flatnonzero(~is_selected & self._may_have_labels(versions))
             is_selected[others] = self._have_labels(versions[others], names)
             versions = versions[is_selected]
-        return np.sort(columns.column("root")[versions])
+        roots: Numbers = np.sort(columns.column("root")[versions])
+        return roots
 
     def _may_have_labels(self, versions: Numbers) -> Mask:
         return self._columns.are_of_kinds(versions, (PLAIN_KIND, "Entity")) | bool(self._is_open or self.catalog.labels)

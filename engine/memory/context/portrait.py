@@ -89,7 +89,7 @@ class Portrait:
     @cached_property
     def _requested_tastes(self) -> list[OwnStatement]:
         """First the present ones, and of those first what has a name: "I prefer something mellow" fits many answers."""
-        selected = [each for each in self._tastes if not self._subjects.keys().isdisjoint(each.tags)]
+        selected = [each for each in self._tastes if self._has_subject(each.tags)]
         unplaced = [each for each in self._tastes if each.topic == OTHER_TOPIC and each not in selected]
         unplaced = [each for each in unplaced if not each.is_given_up and tastes.is_emphatic(each.sentence)]
         unplaced.sort(key=lambda each: -each.sentence.labels[Act.TASTE])
@@ -102,7 +102,10 @@ class Portrait:
 
     def _may_need(self, taste: ItemState) -> bool:
         is_unplaced = taste.properties.get("title") == OTHER_TOPIC
-        return self._is_whole or is_unplaced or not self._subjects.keys().isdisjoint(read_tags(taste))
+        return self._is_whole or is_unplaced or self._has_subject(read_tags(taste))
+
+    def _has_subject(self, tags: Sequence[str]) -> bool:
+        return any(tag in self._subjects for tag in tags)
 
     def _find_praise(self) -> list[Sentence]:
         """Return the user's sentences on the request's subjects that praise something, the likeliest first."""

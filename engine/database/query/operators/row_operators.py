@@ -79,8 +79,9 @@ def _unwind_nodes(execution: QueryExecution, operator: Unwind, batch: Batch, col
     """Unwind collected nodes without reading them."""
     totals = column.sizes.cumsum()
     offsets = column.lists.starts[column.numbers + 1] - totals
-    for start in range(0, totals[-1], UNWIND_BATCH_ROWS):
-        places = np.arange(start, min(start + UNWIND_BATCH_ROWS, totals[-1]))
+    count = int(totals[-1])
+    for start in range(0, count, UNWIND_BATCH_ROWS):
+        places = np.arange(start, min(start + UNWIND_BATCH_ROWS, count))
         rows = totals.searchsorted(places, "right")
         result = batch.take(rows).with_columns({operator.variable: column.lists.members.take(places + offsets[rows])})
         execution.count_batch(result)
