@@ -12,7 +12,6 @@ the directory is changed, since it may be a folder of models that belongs to the
 import errno
 import fcntl
 import hashlib
-import logging
 import os
 import shutil
 from collections.abc import Callable, Iterator
@@ -24,6 +23,7 @@ from typing import Any
 from engine.embedding.minilm import MiniLM, check_digest, check_files, check_installation
 from engine.embedding.minilm_models import ENGLISH, MODELS, VOCABULARY, WEIGHTS, PublishedFile, PublishedModel
 from engine.runtime.durable_files import sync_directory, sync_handle
+from engine.runtime.model_hub import configure_hub_client
 from memql.errors import Refusal, unavailable
 
 ProgressCallback = Callable[[str, int, int], None]
@@ -100,7 +100,7 @@ def _download(model: PublishedModel, work: Path, on_progress: ProgressCallback) 
     import huggingface_hub
     from huggingface_hub.utils.tqdm import tqdm
 
-    logging.getLogger("huggingface_hub").setLevel(logging.ERROR)  # It would print every attempt.
+    configure_hub_client()
 
     class ProgressReporter(tqdm):
         """Reports the progress of a file instead of printing it."""

@@ -8,7 +8,6 @@ as none.
 
 import fcntl
 import io
-import logging
 import shutil
 import subprocess
 import tarfile
@@ -19,6 +18,7 @@ from importlib.util import find_spec
 from pathlib import Path
 
 from engine.runtime.durable_files import sync_directory, sync_file
+from engine.runtime.model_hub import configure_hub_client
 from engine.text.parsing.model_files import FILES, PACKAGE, TESTED_VERSION, has_model, identify_version
 from engine.text.parsing.parser import Parser
 from memql.errors import Refusal, unavailable
@@ -125,7 +125,7 @@ def _download_from_hub(folder: Path, on_step: Callable[[str], None]) -> Path | s
     import huggingface_hub
     from huggingface_hub.utils.tqdm import disable_progress_bars
 
-    logging.getLogger("huggingface_hub").setLevel(logging.ERROR)  # It would print every attempt.
+    configure_hub_client()
     disable_progress_bars()
     endpoint = huggingface_hub.constants.ENDPOINT
     on_step(f"downloading from {endpoint} (13 MB)")

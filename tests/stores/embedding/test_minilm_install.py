@@ -120,7 +120,7 @@ def test_model_is_installed_from_a_folder(tmp_path: Path, target: Path, folder: 
 @pytest.mark.slow
 def test_model_is_downloaded_from_a_model_hub(target: Path) -> None:
     with serve_hub(MODEL / WEIGHTS) as hub:
-        result = run_installation(target, hub)
+        result = run_installation(target, hub, HF_HUB_ETAG_TIMEOUT=str(10**9))  # as people write "no limit"
     assert (result.returncode, result.stdout) == (0, f"{target}\n"), result.stderr
     assert result.stderr.splitlines()[0] == "MiniLM: downloading (91 MB)"
     assert check_installation(target) is None
