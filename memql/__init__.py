@@ -11,6 +11,9 @@ Apart from `adapters` and `directory_users`, the other modules are the query lan
 compiler from text to plan. They do no I/O and read no clock.
 """
 
+# The signature of `compile` must be readable, although its types are imported only for checkers.
+from __future__ import annotations
+
 from typing import TYPE_CHECKING
 
 __version__ = "0.8.0"

@@ -42,6 +42,6 @@ jobs:
           init-shell: none
       # Debian's own Python is too old.
       - run: |
-          micromamba create --yes --prefix /opt/python --channel conda-forge "python=$(cat .python-version)"
-          echo /opt/python/bin >>"$GITHUB_PATH"
+          micromamba create --yes --prefix /usr/local/python --channel conda-forge "python=$(cat .python-version)"
+          echo /usr/local/python/bin >>"$GITHUB_PATH"
       - run: .ci/run ${{ inputs.options }}
