@@ -159,7 +159,8 @@ class GraphFile:
         with self.exclusive(interrupt_reads=interrupt_reads):
             self._is_initialized = False
             self._statements.clear()
-            if is_broken:
+            # Ladybug can close a broken database, and refuses to open a path of which it has an open one.
+            if is_broken and self._engine == "kuzu":
                 self._abandon()
             else:
                 if self._write_connection is not None:
