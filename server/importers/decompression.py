@@ -23,6 +23,7 @@ MAX_DICTIONARY_BYTES = 256 << 20
 _ZIP_ZSTANDARD = 93
 _LZMA_HEADER = struct.Struct("<4xBI")
 """After a version and a length: three small parameters in one byte, and the size of the dictionary."""
+_MAX_LZMA_BITS = 4
 
 
 @contextmanager
@@ -58,7 +59,14 @@ def _read_lzma_filter(packed: IO[bytes], file_size: int) -> dict[str, int]:
     bits, declared_size = _LZMA_HEADER.unpack(header)
     if (size := min(declared_size, file_size)) > MAX_DICTIONARY_BYTES:
         raise NotImplementedError("dictionary too large")
-    return {"id": lzma.FILTER_LZMA1, "lc": bits % 9, "lp": bits // 9 % 5, "pb": bits // 45, "dict_size": size}
+
+    context_bits = bits % 9
+    literal_bits = bits // 9 % 5
+    position_bits = bits // 45
+    # `LZMAFile` would refuse these too, but then print an error when it is collected.
+    if max(context_bits + literal_bits, position_bits) > _MAX_LZMA_BITS:
+        raise BadZipFile("invalid header")
+    return {"id": lzma.FILTER_LZMA1, "lc": context_bits, "lp": literal_bits, "pb": position_bits, "dict_size": size}
 
 
 class _CheckedStream(io.RawIOBase):
