@@ -194,8 +194,8 @@ class Subgraph:
                 value = _read_property(relation, name)
                 column[row] = value if is_weight(value) else _MISSING if value is None else _INVALID
         view.relation_cache.add_analysis((name,), column, column.nbytes, self._erasure_count)
-        weights: NDArray[np.float64] = column[rows]
-        return weights
+        values: NDArray[np.float64] = column[rows]
+        return values
 
     def _describe_invalid(self, row: int, name: str, arguments: Arguments) -> RefusedError:
         (relation,) = self._view.relations([row])
