@@ -308,3 +308,13 @@ def test_typed_data_is_the_same_with_partitions_or_refused(memql_server, history
         for step in history:
             note(step)
             shops.take(*step)
+
+
+@pytest.mark.xfail(reason="a partition accepts this undo, and a tenant without partitions refuses it with CHANGED")
+def test_order_whose_product_was_deleted_and_restored_is_undone_alike(memql_server):
+    with open_shop(memql_server, None) as plain, open_shop(memql_server) as divided:
+        shops = ShopPair(plain, divided)
+        shops.take(ANN, "order", "", 1, 1)
+        shops.take(ADMIN, "execute", "MATCH (p:Product {sku: #}) DETACH DELETE p RETURN count(*)", 1, 1)
+        shops.take(ADMIN, "undo", "", 1, 1)
+        shops.take(ANN, "undo", "", 3, 1)
