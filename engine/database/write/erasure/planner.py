@@ -366,8 +366,10 @@ class _Planner:
         """Take what the claims among these items have told out of their nodes. Return the nodes that go."""
         erased_roots: list[int] = []
         for loss in list(find_node_losses(self._data, roots, self._is_erased, self._principal)):
-            node, root = loss.node, loss.node.root
-            # A partition does this too: its home changes no version for these values, so it hears nothing of them.
+            node = loss.node
+            root = node.root
+
+            # Also for a copy: no version changes at home for these values, so no record tells a partition of them.
             if values := loss.former_values:
                 self._former_values[root] = ReducedItem(node, (), values, node.properties, node.labels, loss.origin)
             if self._is_copy(node):
