@@ -172,6 +172,21 @@ def test_bulk_writes_equal_the_journal(open_graph: GraphFactory) -> None:
     assert rebuilt_graph.dump() == world.expected_dump
 
 
+def test_copied_relations_connect_earlier_and_new_nodes(open_graph: GraphFactory) -> None:
+    """One table gets more relations than the engine reads at a time, in the same write as some of their ends."""
+    world = World(4)
+    world.add_bulk_records(100, 0)
+    graph = open_graph(world)
+    graph.apply(world.records)
+    graph.settle()
+
+    world.add_bulk_records(100, 0)
+    world.record(*(world.write_relation("LIKES") for _ in range(5_000)))
+    graph.apply(world.records)
+    graph.settle()
+    assert graph.dump() == world.expected_dump
+
+
 def test_records_are_applied_once(open_graph: GraphFactory) -> None:
     """Applying them again changes nothing."""
     world = World(3)

@@ -9,4 +9,6 @@ These choices work around Kùzu 0.11.3, and must be checked again for another en
 - It returns parallel relations only once in a pattern that closes a cycle. So such a pattern ends at a new node, which
   is compared with the first.
 - It can't check visibility, so aggregates are computed outside it.
+
+Ladybug 0.24.1 misreads a COPY of relations whose ends are partly uncommitted. So new nodes are committed first.
 """

@@ -529,6 +529,7 @@ class GraphStore(Projection):
         self._erase_nodes(buffer)
         self._update_nodes(list(buffer.updated_nodes.values()), buffer)
         self._retire_nodes(list(buffer.retired_ids.values()))
+        self._prepare_relation_copies(buffer)
         for table, relations in buffer.relations.items():
             self._create_relations(table, relations)
         self._update_relations(list(buffer.updated_relations.values()))
@@ -536,6 +537,17 @@ class GraphStore(Projection):
             self._declarations += [(event.tag, event) for event in buffer.declarations]
             self._file.execute(cypher.WRITE_META, {"declarations": orjson.dumps(self._declarations).decode()})
         self._file.commit()
+
+    def _prepare_relation_copies(self, buffer: WriteBuffer) -> None:
+        """In Ladybug, commit the new nodes before relations are copied.
+
+        Its COPY (0.24) reads 2,048 rows at a time. If only some of them end at uncommitted nodes, it reads the next
+        ones from freed memory. The extra commit is safe: reads wait for the whole write, and a crash discards it.
+        """
+        has_copies = any(len(relations) > _MAX_SINGLE_WRITES for relations in buffer.relations.values())
+        if self._engine == "ladybug" and buffer.nodes and has_copies:
+            self._file.commit()
+            self._file.execute(cypher.BEGIN)
 
     def _erase_nodes(self, buffer: WriteBuffer) -> None:
         """Remove erased content from the rows, and note whether its bytes stay in the file."""
