@@ -113,3 +113,25 @@ def test_every_read_is_as_before_after_several_commands_and_their_undo(
             return
         assert read_all(tenant, now) == before
         assert read_all(tenant, now, as_of=last) == after
+
+
+@laws
+@given(STEPS, STEPS)
+@example([(10, 0, 0, 0), (30, 0, 1, 2)], [(55, 0, 5, 1), (55, 0, 5, 3)])
+@pytest.mark.slow
+def test_every_read_is_as_before_after_commands_are_undone_from_the_last_to_the_first(
+    former_steps: list[Step], undone_steps: list[Step]
+) -> None:
+    world = CommandGenerator(with_erasures=False)
+    with open_tenant() as tenant:
+        for step in former_steps:
+            write_step(tenant, world, step)
+        now, start = tenant.clock.now(), tenant.position
+        before = read_all(tenant, now)
+        for step in undone_steps:
+            write_step(tenant, world, step)
+
+        for position in range(tenant.position, start, -1):
+            undo = tenant.write_sync(Undo(position=position), ADMIN)
+            assert isinstance(undo, Receipt) or undo.problems[0].code == "NOTHING_TO_UNDO", undo
+        assert read_all(tenant, now) == before

@@ -310,7 +310,6 @@ def test_typed_data_is_the_same_with_partitions_or_refused(memql_server, history
             shops.take(*step)
 
 
-@pytest.mark.xfail(reason="a partition accepts this undo, and a tenant without partitions refuses it with CHANGED")
 def test_order_whose_product_was_deleted_and_restored_is_undone_alike(memql_server):
     with open_shop(memql_server, None) as plain, open_shop(memql_server) as divided:
         shops = ShopPair(plain, divided)
@@ -318,3 +317,13 @@ def test_order_whose_product_was_deleted_and_restored_is_undone_alike(memql_serv
         shops.take(ADMIN, "execute", "MATCH (p:Product {sku: #}) DETACH DELETE p RETURN count(*)", 1, 1)
         shops.take(ADMIN, "undo", "", 1, 1)
         shops.take(ANN, "undo", "", 3, 1)
+
+
+@pytest.mark.xfail(reason="partitions accept this undo, and a tenant without partitions refuses it with RETIRED")
+def test_deletion_of_a_product_is_undone_alike_after_that_of_its_order(memql_server):
+    with open_shop(memql_server, None) as plain, open_shop(memql_server) as divided:
+        shops = ShopPair(plain, divided)
+        shops.take(ANN, "order", "", 1, 1)
+        shops.take(ADMIN, "execute", "MATCH (p:Product {sku: #}) DETACH DELETE p RETURN count(*)", 1, 1)
+        shops.take(ANN, "execute", PRIVATE_STATEMENTS[1], 1, 1)
+        shops.take(ADMIN, "undo", "", 2, 1)

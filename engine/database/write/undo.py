@@ -2,16 +2,19 @@
 
 The result is a new record, so that reads as of earlier positions stay as they are. What the records created is retired,
 and what they retired gets a new version. The command is refused if anything else has changed it since, or uses it.
+A change that was undone doesn't count, so records can be undone one by one, from the last to the first.
 The sections of a document end as they do with a new version: what was derived from them follows.
 """
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
+from collections.abc import Collection, Iterator, Mapping, Sequence, Set
 from contextlib import suppress
 from dataclasses import dataclass, replace
 
 import numpy as np
 import orjson
 
+from engine.database.journal.provenance import VersionState
+from engine.database.write.change_history import ChangeHistory, has_same_content
 from engine.database.write.decide import facts, tasks
 from engine.database.write.decide.access import check_access
 from engine.database.write.decide.cycles import check_cycle
@@ -44,7 +47,7 @@ from engine.model.home_records import CheckHomeUndo
 from engine.model.pleas import PLEAS_ID, read_erased_ids
 from engine.model.principal import CONSOLIDATION_ID, INTERNAL_PREFIX, Principal
 from engine.model.record_format import Record
-from engine.model.state import ItemState, RelationState
+from engine.model.state import NEVER, ItemState, RelationState
 from engine.model.tracked_items import is_tracked, read_first_memory
 from engine.runtime.refusals import RefusedError
 from memql.catalog.kinds import ANSWERED_FROM, CITED_WITH, RULE_KIND, RUN_KIND
@@ -52,7 +55,6 @@ from memql.catalog.type_constraints import NO_TYPES
 from memql.errors import Problem, Reason, Refusal, conflict, forbidden, invalid, not_found, unavailable
 from memql.types.plain_nodes import PLAIN_KIND
 
-type VersionState = ItemState | RelationState
 _ChangeEvent = ItemRecorded | ItemRetired | RelationRecorded | RelationRetired
 _Removal = ItemErased | VersionsErased | RelationsErased | LossAccepted
 
@@ -80,6 +82,21 @@ class _Change:
         return self.before is None and self.current.retired
 
 
+@dataclass(frozen=True, slots=True)
+class _Interval:
+    """The time from the end of a change until the position `end`, in which nobody else may have changed the item or
+    relation. `version` is its last one before that position."""
+
+    change: _Change
+    version: VersionState
+    end: int
+
+    @property
+    def last_position(self) -> int:
+        """The position of the last change before the end."""
+        return self.version.died if self.version.died < self.end else self.version.born
+
+
 def decide_undo(view: DecisionView, data: StoredItems, command: Undo, principal: Principal) -> Decision:
     """Decide a command on the committed data. Raise `RefusedError` if it is refused."""
     if isinstance(command, CheckHomeUndo):
@@ -93,7 +110,10 @@ def decide_undo(view: DecisionView, data: StoredItems, command: Undo, principal:
     changes = _read_changes(data, records)
     _check_access(view, changes, command.position or 0, principal)
     remaining_changes = {id_: change for id_, change in changes.items() if not change.is_undone}
-    problems = [*_later_changes(remaining_changes.values()), *_later_uses(view, data, remaining_changes, principal)]
+    problems = [
+        *_later_changes(data, remaining_changes.values()).values(),
+        *_later_uses(view, data, remaining_changes, principal),
+    ]
     if problems:
         raise RefusedError(Refusal(Reason.CONFLICT, tuple(problems[:MAX_PROBLEMS])))
     if not remaining_changes:
@@ -173,8 +193,10 @@ def undo_private_changes(result: StagedView, data: StoredItems, positions: Seque
         for copy in map(data.record, positions)
     ]
     with suppress(RefusedError):  # A user has changed one of them in between.
-        for change in _read_changes(data, records).values():
-            if not (change.is_undone or any(_later_changes([change]))):
+        changes = [change for change in _read_changes(data, records).values() if not change.is_undone]
+        problems = _later_changes(data, changes)
+        for change in changes:
+            if change.current.id not in problems:
                 result.add_events([_restore(result, change, "")])
 
 
@@ -198,7 +220,7 @@ def _read_changes(data: StoredItems, records: Sequence[Record]) -> dict[str, _Ch
     """Return the changes of the records by the id of the item or relation. Refuse a record that removed content, and an
     item that other records have changed in between."""
     changes: dict[str, _Change] = {}
-    problems: list[Problem] = []
+    intervals: list[_Interval] = []
     for record in records:
         ended_items, newest_items = _read_items(data, record)
         for event in record.events:
@@ -221,14 +243,16 @@ def _read_changes(data: StoredItems, records: Sequence[Record]) -> dict[str, _Ch
             earlier_change = changes.get(event.id)
             is_plea = isinstance(current, ItemState) and read_erased_ids(current)
             if earlier_change and earlier_change.end < record.position and not is_plea:
-                problems += _changes_between(earlier_change, previous, record.position)
+                assert previous, "an earlier record changed it"
+                intervals.append(_Interval(earlier_change, previous, record.position))
             # A previous version that ended before this record was retired: the record restored it.
             before = previous if previous and previous.died == record.position else None
             changes[event.id] = _Change(
                 earlier_change.before if earlier_change else before,
                 earlier_change.start if earlier_change else record.position, event, record.position, current,
             )  # fmt: skip
-    if problems:
+
+    if problems := list(_changes_between(data, intervals)):
         raise RefusedError(Refusal(Reason.CONFLICT, tuple(problems[:MAX_PROBLEMS])))
     return changes
 
@@ -240,16 +264,11 @@ def _read_items(data: StoredItems, record: Record) -> tuple[dict[int, ItemState]
     return ended, data.items(each.root for each in events)
 
 
-def _changes_between(change: _Change, previous: VersionState | None, position: int) -> Iterator[Problem]:
-    """Yield a problem if the version that the record at `position` ended or restored isn't the one that the undone
-    record before it left."""
-    assert previous, "an earlier record changed it"
-    is_same_version = _number_of(previous) == _number_of(change.event)
-    was_retired = isinstance(change.event, ItemRetired | RelationRetired)
-    if not is_same_version or previous.died != (change.end if was_retired else position):
-        other_position = previous.died if is_same_version else previous.born
-        message = f"`{change.current.id}` was also changed by somebody else, at position {other_position}"
-        yield Problem("CHANGED", message, "position", f"undo the records after position {other_position} first")
+def _changes_between(data: StoredItems, intervals: Sequence[_Interval]) -> Iterator[Problem]:
+    """Yield a problem for each item or relation that others have changed between two of the undone records."""
+    for id_, position in _find_conflicts(data, intervals):
+        message = f"`{id_}` was also changed by somebody else, at position {position}"
+        yield Problem("CHANGED", message, "position", f"undo the records after position {position} first")
 
 
 def _check_access(view: DecisionView, changes: Mapping[str, _Change], position: int, principal: Principal) -> None:
@@ -278,25 +297,59 @@ def _check_access(view: DecisionView, changes: Mapping[str, _Change], position: 
 # What happened since
 
 
-def _later_changes(changes: Iterable[_Change]) -> Iterator[Problem]:
-    """Yield a problem for each item or relation that has changed since the records, or whose content is gone."""
+def _later_changes(data: StoredItems, changes: Collection[_Change]) -> dict[str, Problem]:
+    """Return a problem for each item or relation that has changed since the records, or whose content is gone, by its
+    id."""
+    problems = {}
+    intervals = []
     for change in changes:
-        current, event, before = change.current, change.event, change.before
-        if any(isinstance(state, ItemState) and state.erased for state in (before, current)):
-            yield Problem("ERASED", f"the content of `{current.id}` was erased since", "position", "it is gone")
+        current = change.current
+        if any(isinstance(state, ItemState) and state.erased for state in (change.before, current)):
+            message = f"the content of `{current.id}` was erased since"
+            problems[current.id] = Problem("ERASED", message, "position", "it is gone")
             continue
-        if before is None and isinstance(current, ItemState) and read_erased_ids(current):
+        if change.before is None and isinstance(current, ItemState) and read_erased_ids(current):
             continue  # Who has rejected the erasure may still want the messages back.
-        is_same_version = _number_of(current) == _number_of(event)
-        if not is_same_version or current.retired != isinstance(event, ItemRetired | RelationRetired):
-            position = current.died if is_same_version else current.born
-            message = f"`{current.id}` has changed since, at position {position}"
-            yield Problem("CHANGED", message, "position", f"undo position {position} first")
+        intervals.append(_Interval(change, current, NEVER))
+
+    for id_, position in _find_conflicts(data, intervals):
+        message = f"`{id_}` has changed since, at position {position}"
+        problems[id_] = Problem("CHANGED", message, "position", f"undo position {position} first")
+    return problems
 
 
-def _number_of(version: VersionState | _ChangeEvent) -> int:
-    """Return the dense id of a version of an item, or the row of one of a relation."""
-    return version.dense if isinstance(version, ItemState | ItemRecorded | ItemRetired) else version.row
+def _find_conflicts(data: StoredItems, intervals: Sequence[_Interval]) -> Iterator[tuple[str, int]]:
+    """Yield the id and the position of the last change in each interval that has any, unless all were undone."""
+    changed_intervals = [interval for interval in intervals if interval.last_position != interval.change.end]
+    if not changed_intervals:
+        return
+
+    history = ChangeHistory(data, [interval.version for interval in changed_intervals])
+    for interval in changed_intervals:
+        change = interval.change
+        position = history.find_lasting_change(interval.version, change.end, interval.end)
+        if position > change.end:
+            yield change.current.id, position
+        elif position < change.end or not _is_restored(data, interval):
+            yield change.current.id, interval.last_position
+
+
+def _is_restored(data: StoredItems, interval: _Interval) -> bool:
+    """Return whether an item or relation ends an interval as it began it. That all changes were undone doesn't prove
+    it: an erasure empties versions, and an undo also changes what depends on the restored items."""
+    event = interval.change.event
+    was_retired = isinstance(event, ItemRetired | RelationRetired)
+    is_retired = interval.version.died < interval.end
+
+    number = _number_of(event)
+    read_states = data.index.items if isinstance(interval.version, ItemState) else data.index.relations
+    first_version = read_states([number]).get(number)
+    return was_retired == is_retired and first_version is not None and has_same_content(first_version, interval.version)
+
+
+def _number_of(event: _ChangeEvent) -> int:
+    """Return the dense id of an event's version of an item, or the row of that of a relation."""
+    return event.dense if isinstance(event, ItemRecorded | ItemRetired) else event.row
 
 
 def _later_uses(

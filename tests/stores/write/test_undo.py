@@ -125,8 +125,46 @@ def test_undo_is_refused_with_what_has_changed_since(ledger: Ledger) -> None:
     assert f"`{item}` has changed since, at position {position + 1} (undo position {position + 1} first)" in str(
         refusal
     )
+
+
+def test_records_are_undone_one_by_one_as_the_refusals_advise(ledger: Ledger) -> None:
+    item = remember(ledger)
+    before = content(ledger)
+    first, second, third = (
+        ledger.write(ReviseItem(id=item, set={"text": text})).position for text in ("coffee", "milk", "juice")
+    )
+
+    for position in (third, second):
+        assert f"undo position {position} first" in str(ledger.try_write(Undo(position=first)))
+        ledger.write(Undo(position=position))
+    ledger.write(Undo(position=first))
+    assert content(ledger) == before
+    assert ledger.expect_refusal(Undo(position=first)) == [("CHANGED", "position")]
+
+
+def test_change_counts_again_once_its_undo_is_undone(ledger: Ledger) -> None:
+    item = remember(ledger)
+    first = ledger.write(ReviseItem(id=item, set={"text": "coffee"})).position
+    second = ledger.write(ReviseItem(id=item, set={"text": "milk"})).position
     undo_last(ledger)
-    assert ledger.expect_refusal(Undo(position=position)) == [("CHANGED", "position")]
+    undo_last(ledger)
+    assert f"undo position {second} first" in str(ledger.try_write(Undo(position=first)))
+
+
+def test_same_value_from_a_later_write_is_a_change(ledger: Ledger) -> None:
+    item = remember(ledger)
+    first = ledger.write(ReviseItem(id=item, set={"text": "coffee"})).position
+    ledger.write(ReviseItem(id=item, set={"text": "milk"}))
+    last = ledger.write(ReviseItem(id=item, set={"text": "coffee"})).position
+    assert f"undo position {last} first" in str(ledger.try_write(Undo(position=first)))
+
+
+def test_deletion_is_not_undone_after_a_second_one(ledger: Ledger) -> None:
+    item = remember(ledger)
+    first = ledger.write(RetireItem(id=item)).position
+    undo_last(ledger)
+    second = ledger.write(RetireItem(id=item)).position
+    assert f"undo position {second} first" in str(ledger.try_write(Undo(position=first)))
 
 
 def test_what_is_in_use_can_not_be_undone(ledger: Ledger) -> None:
@@ -234,6 +272,17 @@ def test_several_records_are_not_undone_if_others_changed_the_same(ledger: Ledge
     last = ledger.write(ReviseItem(id=item, set={"text": "juice"})).position
     refusal = ledger.try_write(Undo(position=first, through=last))
     assert f"`{item}` was also changed by somebody else, at position {other}" in str(refusal)
+
+
+def test_several_records_are_undone_if_others_took_their_change_back(ledger: Ledger) -> None:
+    item = remember(ledger, domain="organization")
+    before = content(ledger)
+    first = ledger.write(ReviseItem(id=item, set={"text": "coffee"})).position
+    other = ledger.write(ReviseItem(id=item, set={"text": "milk"}), ADMIN).position
+    ledger.write(Undo(position=other), ADMIN)
+    last = ledger.write(ReviseItem(id=item, set={"text": "juice"})).position
+    ledger.write(Undo(position=first, through=last))
+    assert content(ledger) == before
 
 
 def test_a_run_of_consolidation_is_undone_up_to_the_next_one(ledger: Ledger) -> None:
