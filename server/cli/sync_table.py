@@ -1,5 +1,6 @@
 """The command `memql sync-table`: keep the nodes of a type equal to the rows of a file."""
 
+import re
 from dataclasses import asdict
 from typing import TYPE_CHECKING, Annotated, Literal
 
@@ -14,6 +15,7 @@ if TYPE_CHECKING:
     from server.cli.connection import Client
 
 _SHOWN_KEYS = 10
+_CLIENT_OPTION = re.compile(r"(?<=the option `)\w+(?=`)")
 
 
 def sync_table(
@@ -111,14 +113,20 @@ def sync_table(
     result = connection.run("sync-table", send)
     if isinstance(result, ClientError):
         notes = getattr(result, "__notes__", [])
-        exit_with_problems([*str(result).splitlines(), *notes], ExitCode.PARTLY if notes else ExitCode.FAILED)
+        lines = _spell_options(str(result)).splitlines()
+        exit_with_problems([*lines, *notes], ExitCode.PARTLY if notes else ExitCode.FAILED)
 
     if as_json:
         typer.echo(orjson.dumps(asdict(result), default=str, option=orjson.OPT_PASSTHROUGH_DATETIME))
     elif dry_run:
         _print_preview(result)
     else:
-        typer.echo(result)
+        typer.echo(_spell_options(str(result)))
+
+
+def _spell_options(text: str) -> str:
+    """Turn the client's arguments in its hints into options of this command: `time_zone` into `--time-zone`."""
+    return _CLIENT_OPTION.sub(lambda name: "--" + name[0].replace("_", "-"), text)
 
 
 def _parse_column(assignment: str) -> tuple[str, str | None]:
@@ -133,7 +141,7 @@ def _format_key(key: object) -> str:
 
 
 def _print_preview(change: TableChange) -> None:
-    typer.echo(f"would be {change}")
+    typer.echo(_spell_options(f"would be {change}"))
     for name in ("created", "updated", "restored", "deleted", "missing"):
         if keys := getattr(change, name):
             rest = ", …" if len(keys) > _SHOWN_KEYS else ""

@@ -253,6 +253,10 @@ def test_command(tmp_path, monkeypatch):
     assert "created: 1, 2, 3" in run("sync-table Film films.csv --column director_id= --dry-run").output
     assert '"created":[1,2,3]' in run("sync-table Film films.csv --column director_id= --json").output
 
+    (tmp_path / "dates.csv").write_text("id,title,released\n1,Amélie,01/02/2001\n", "utf-8")
+    assert "with the option `--date-order`" in run("sync-table Film dates.csv").output
+    assert run("sync-table Film dates.csv --date-order dmy").exit_code == 0
+
 
 def test_guide(memql_db, capsys):
     tokens = MarkdownIt().parse((ROOT / "docs" / "guides/sync-table.md").read_text("utf-8"))
