@@ -163,7 +163,8 @@ def _find_mentions(view: ReadView, entities: Numbers, owner: str | None) -> tupl
     sections = scope.columns.by_stream.find(streams.tolist(), scope.count)
     sections = sections[scope.visible_mask[sections]]
     left, right = find_sorted(about.ends, column("stream")[sections])
-    memories = np.concatenate([steps.ends, column("root")[sections[left]]])
+    section_roots = column("root")[sections[left]]
+    memories = np.concatenate([steps.ends, section_roots])
     named = np.concatenate([steps.origins, about.origins[right]])
     is_kept = scope.columns.are_of_kinds(memories, ["Memory"])
     if owner is not None:

@@ -141,7 +141,9 @@ def find_erasures(view: ReadView, sources: Collection[int], kind: str) -> dict[i
     items = items if kind == "Fact" else items[columns.column("stream")[items] > 0]  # The others aren't tracked.
     items = items[is_erased[columns.newest_versions(items, view.position)]]
     derived, origins = _find_derivations(view, items)
-    chosen = np.isin(derived, np.setdiff1d(items, derived[is_erased[origins]]))  # The others went with a source.
+    erased_with_source = derived[is_erased[origins]]
+    erased_alone = np.setdiff1d(items, erased_with_source)
+    chosen = np.isin(derived, erased_alone)
     pairs = zip(origins[chosen].tolist(), born[derived[chosen]].tolist(), strict=True)
     return {source: position for source, position in sorted(pairs) if source in sources}
 

@@ -132,7 +132,9 @@ def _load_items(index: ItemIndex, codes: Mapping[str, int]) -> Table:
     newest = columns["newest_version"] = np.where(is_first, roots, 0)  # by root
     previous = columns["previous_version"] = np.zeros_like(roots)
     for dense in np.flatnonzero(~is_first[: table.count]).tolist():
-        previous[dense], newest[roots[dense]] = newest[roots[dense]], dense
+        root = roots[dense]
+        previous[dense] = newest[root]
+        newest[root] = dense
     columns["erased"] = np.zeros(len(roots), np.bool_)
     columns["erased"][[dense for (dense,) in index.db.execute("SELECT dense FROM items WHERE body IS NULL")]] = True
     valid_from, is_entity = columns["valid_from"], columns["kind"] == codes.get("Entity", -1)

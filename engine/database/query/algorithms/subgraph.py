@@ -141,7 +141,9 @@ class Subgraph:
 
     def _merge_relations(self, weights: Weights, direction: str, merge: Merge) -> Edges:
         rows, count = self._rows, len(self.roots)
-        ends = np.stack([self._numbers[self._view.adjacency.column(end)[rows]] for end in ("source", "target")])
+        end_roots = [self._view.adjacency.column(end)[rows] for end in ("source", "target")]
+        end_numbers = [self._numbers[roots] for roots in end_roots]
+        ends = np.stack(end_numbers)
         is_link = ends[0] != ends[1]
         if merge == "undirected sum":
             ends, rows, weights = np.sort(ends[:, is_link], axis=0), rows[is_link], weights[is_link]

@@ -243,11 +243,13 @@ def evaluate_column(
     type_codes = column.type_codes[dense_ids]
     for type_code in np.flatnonzero(np.bincount(type_codes)).tolist():
         rows = slice(None) if (type_codes == type_code).all() else np.flatnonzero(type_codes == type_code)
+        versions = dense_ids[rows]
+        numbers = column.numbers[versions]
         if type_code == STRING:
-            results[rows] = text_results.evaluate(column, column.numbers[dense_ids[rows]].astype(np.int64), predicate)
+            results[rows] = text_results.evaluate(column, numbers.astype(np.int64), predicate)
             continue
-        _, first, value_indexes = np.unique(column.numbers[dense_ids[rows]], return_index=True, return_inverse=True)
-        values = column.values(dense_ids[rows][first])
+        _, first, value_indexes = np.unique(numbers, return_index=True, return_inverse=True)
+        values = column.values(versions[first])
         results[rows] = np.array([TRUTH_CODES[predicate(value)] for value in values], np.int8)[value_indexes]
     return results
 

@@ -23,8 +23,12 @@ def overlap_mask(view: ReadView, condition: ir.VersionOverlap, batch: Batch) -> 
         if isinstance(column, Nodes):
             is_bounded = ~_reached_mask(view, condition, version, batch)
             numbers = column.numbers
-            known_from = np.where(is_bounded, np.maximum(known_from, items.column("born")[numbers]), known_from)
-            known_until = np.where(is_bounded, np.minimum(known_until, items.column("died")[numbers]), known_until)
+            born = items.column("born")[numbers]
+            died = items.column("died")[numbers]
+            later_start = np.maximum(known_from, born)
+            earlier_end = np.minimum(known_until, died)
+            known_from = np.where(is_bounded, later_start, known_from)
+            known_until = np.where(is_bounded, earlier_end, known_until)
             valid = view.scope.matches_valid_time(
                 items.column("exists_from")[numbers], items.column("valid_to")[numbers]
             )

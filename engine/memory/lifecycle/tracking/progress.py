@@ -55,7 +55,10 @@ def find_window(view: ReadView, key: GroupKey, *, reads_all: bool = False) -> Wi
     has_changes = bool(reads_all or len(ends) or len(read) or (column("version")[new] > 1).any())
 
     times = column("valid_from")
-    due = np.concatenate([new, read, current[times[current] >= times[affected].min(initial=FOREVER)]])
+    first_affected_time = times[affected].min(initial=FOREVER)
+    is_later = times[current] >= first_affected_time
+    later = current[is_later]
+    due = np.concatenate([new, read, later])
     versions = _select_from(view, current, due) if len(due) else due
     revised = items[(column("born")[items] > position) & (column("version")[items] > 1)]
     series = frozenset(item.root for item in view.items(revised.tolist()) if "recurrence" in item.properties)
@@ -117,4 +120,7 @@ def _find_affected_items(view: ReadView, versions: Numbers, positions: Numbers, 
     links, roots = find_linked_memories(view, items), set(column("root")[memories].tolist())
     stale = [item.dense for item in items if not roots.issuperset(links.get(item.root, ()))]
     stale += (item.dense for item in select_unreplaced(view, items))
-    return np.concatenate([versions[np.isin(column("died")[versions], positions)], np.array(stale, np.int64)])
+
+    has_ended = np.isin(column("died")[versions], positions)
+    ended = versions[has_ended]
+    return np.concatenate([ended, np.array(stale, np.int64)])
