@@ -226,7 +226,6 @@ def test_a_killed_process_loses_no_acknowledged_write(server: ServerProcess, con
         assert pauses[tenant] < 10
 
 
-@pytest.mark.slow
 def has_ended(pid: int) -> bool:
     """A process whose parent was killed may remain as a zombie. Its files are closed when its last thread has ended."""
     try:
@@ -236,6 +235,7 @@ def has_ended(pid: int) -> bool:
     return "State:\tZ" in status and "Threads:\t1\n" in status
 
 
+@pytest.mark.slow
 def test_all_processes_end_with_the_supervisor(server: ServerProcess, connections: list[Connection]) -> None:
     """So another server can use the data directory. Linux takes a moment to end them, in which a forked server would
     start and find its port taken."""
