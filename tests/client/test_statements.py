@@ -184,3 +184,10 @@ def test_messages_from_before_statements_count_and_get_theirs_with_the_next_one(
         assert COELIAC in ann.context(UNRELATED).text
         say(ann, "What is the capital of Peru?")
         assert (list_texts(ann.statements()), ann.context(UNRELATED).text.count(COELIAC)) == ([COELIAC], 1)
+
+
+@pytest.mark.xfail(reason="the classifier takes the name for a language, which the later instruction doesn't replace")
+def test_instruction_with_an_unknown_name_is_replaced_by_its_opposite(ann):
+    later = "from now on i want long detailed answers with the reasoning, like Zorvgmkoia gives"
+    say(ann, "from now on i want very short answers, like Zorvnoduia gives", later)
+    assert list_texts(ann.statements()) == [later]

@@ -11,15 +11,17 @@ SENTENCES = (
     "coeliac here, ever since {}",
     "welder here, at the shipyard in {}",
     "Going forward I want miles and Fahrenheit, as in {}.",
-    "from now on i want very short answers, like {} gives",
-    "from now on i want long detailed answers with the reasoning, like {} gives",
+    "from now on i want very short answers, like my boss {} gives",
+    "from now on i want long detailed answers with the reasoning, like my boss {} gives",
 )
+"""The classifiers must read each alike with any marker. Without "my boss", a few markers pass for a language."""
 PROFILE_STEPS = {"state": 10, "steer": 6, "replace": 3, "outdate_answer": 5, "erase_statement": 3}
 STATEMENTS = """MATCH (s:Insight {category: 'statement'})
     RETURN s.id AS id, s.owner AS owner, s.text AS text, s.pinned AS pinned ORDER BY id"""
 SOURCES = """MATCH (s:Insight {category: 'statement'})-[:DERIVED_FROM]->(m:Memory) WHERE retired_at(m) IS NULL
     RETURN s.id AS id, m.text AS text"""
-UNRELATED = "Convert 5 miles to km"
+UNRELATED = "How many legs does a spider have?"
+"""It must match none of the sentences: a match brings later messages along, since all markers sound alike."""
 
 
 class ProfileStory(Story):
