@@ -44,7 +44,10 @@ def list_changed_entities(view: ReadView, after: int, *, has_endings: bool) -> N
 
     memories = _select(view, roots, "Memory")
     facts = np.union1d(_select(view, roots, "Fact"), _find_siblings(view, memories, "Fact"))
-    targets = relations("target")[view.adjacency.rows_at(np.union1d(memories, facts))]
+
+    # The column is read last, since the rows may include a relation that is committed meanwhile.
+    linking_rows = view.adjacency.rows_at(np.union1d(memories, facts))
+    targets = relations("target")[linking_rows]
     return _select(view, np.concatenate([roots, targets]), "Entity")
 
 

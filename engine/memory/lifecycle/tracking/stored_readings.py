@@ -34,5 +34,7 @@ def find_read_memories(view: ReadView, owner: str, position: int) -> Numbers:
     versions = scope.list_versions(scope.of_kinds(scope.accessible_mask, READING_KIND))
     born, died = column("born")[versions], column("died")[versions]
     roots = column("root")[versions[(born > position) | ((died > position) & (died <= view.position))]]
-    targets: Numbers = view.adjacency.column("target")[view.adjacency.rows_at(np.unique(roots))]
+    # The column is read last, since the rows may include a relation that is committed meanwhile.
+    rows = view.adjacency.rows_at(np.unique(roots))
+    targets: Numbers = view.adjacency.column("target")[rows]
     return targets
