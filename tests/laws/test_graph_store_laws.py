@@ -41,7 +41,8 @@ from tests.harness.waiting import MAX_SECONDS
 from tests.harness.worlds.commands import ADMIN, PEOPLE
 from tests.harness.worlds.tenants import VALUES
 
-"""The first has a retired item with a lasting relation to itself."""
+MIN_ANSWERED_QUERIES = 15
+"""So many queries must get rows from the graph store, since two empty results prove nothing."""
 TEXTS = (*VALUES["string"], "tea for two", "green tea and a long text", "a\0b", "[1]", '{"a": 1}', "a\\n", " ")
 RELATION_KINDS = ("SIMILAR_TO", "ABOUT", "DERIVED_FROM", "SUPPORTS", "EXTENDS")
 """With a table of their own and in the shared one; one of them is lasting."""
@@ -194,7 +195,12 @@ def compare_stores(world: RandomTenant, count: int, position: int | None = None)
 def test_store_and_cache_return_the_same_rows_in_the_same_order(world: RandomTenant) -> None:
     """Also while the store is behind the read or ahead of it, and its answer could be wrong."""
     # Ladybug gets only the patterns of one relation, so it needs more queries to answer as many.
-    assert compare_stores(world, 50 if world.tenant.stores.graph.joins_relations else 250) >= 15
+    query_count = 50 if world.tenant.stores.graph.joins_relations else 250
+    answered_count = compare_stores(world, query_count)
+    if answered_count < MIN_ANSWERED_QUERIES:  # In a sparse world, few random patterns match.
+        answered_count += compare_stores(world, 3 * query_count)
+    assert answered_count >= MIN_ANSWERED_QUERIES
+
     for _ in range(4):
         position = world.tenant.position
         world.rng.choice((world.add_item, world.add_relation, lambda: world.change(may_erase=False)))()
