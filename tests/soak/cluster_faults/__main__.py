@@ -122,6 +122,7 @@ async def back_up_later(cluster: ProxiedCluster, seconds: float) -> Path:
 
 
 async def find_partition_violations(cluster: ProxiedCluster, clients: PartitionedClients, backup: Path) -> bool:
+    await cluster.bring_guest_back()
     is_broken = await clients.find_violations()
     differing_ids = await list_differing_copies(cluster)
     files = find_erased_words(cluster, chain.from_iterable(clients.erasures.values()))

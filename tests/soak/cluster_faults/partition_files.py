@@ -49,9 +49,9 @@ async def list_differing_copies(cluster: ProxiedCluster) -> list[str]:
 
 
 def find_erased_words(cluster: ProxiedCluster, words: Iterable[str]) -> list[Path]:
-    """Return the files of the running nodes and of the archive that have one of these words. etcd has only encrypted
+    """Return the files of the nodes and of the archive that have one of these words. etcd has only encrypted
     records."""
-    directories = [cluster.directory / "archive", *(node.server.data for node in cluster.nodes)]
+    directories = [cluster.directory / "archive", *(node.server.data for node in (*cluster.nodes, cluster.guest))]
     return sorted({path for word in words for directory in directories for path in find_in_files(directory, word)})
 
 

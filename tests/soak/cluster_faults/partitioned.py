@@ -44,7 +44,7 @@ ANSWER = f"""mutation ($text: String!, $id: ID!) {{ result: recordAnswer(input: 
 }}) {{ {_RESULT} }} }}"""
 ERASE = f"""mutation ($id: ID!, $key: String!) {{
     result: erase(input: {{selection: {{ids: [$id]}}, idempotencyKey: $key}}) {{
-        {_RESULT} ... on ErasePayload {{ purged }}
+        {_RESULT} ... on ErasePayload {{ purged unpurgedPlaces }}
     }}
 }}"""
 
@@ -151,8 +151,8 @@ class PartitionedClients:
             lost += len(acknowledged.keys() - texts.keys())
             doubled += sum(count > 1 for count in texts.values())
         for id_ in self.erasures:
-            while not (await self.execute(None, ERASE, id=id_, key=id_))["purged"]:
-                print(f"{id_} is not purged yet", file=sys.stderr)
+            while not (erasure := await self.execute(None, ERASE, id=id_, key=id_))["purged"]:
+                print(f"{id_} is not purged yet from {erasure['unpurgedPlaces']}", file=sys.stderr)
         print(
             f"acknowledged {sum(map(len, self.acknowledged.values())):,} lost {lost} doubled {doubled}"
             f" documents: changes {self.change_count} erased {len(self.erasures)} stale {self.stale_count}"

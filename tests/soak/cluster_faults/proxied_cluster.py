@@ -113,6 +113,13 @@ class ProxiedCluster:
         server.module = "tests.soak.cluster_faults.node"
         return ProxiedNode(server, etcd_links, inbound_link)
 
+    async def bring_guest_back(self) -> None:
+        """Start the guest again if it has been a node, without giving it tenants. A purge waits for a stopped node that
+        has a replica."""
+        if (self.guest.server.data / "tenants").exists():
+            await self.administer("changeClusterNode", f'name: "{self.guest.name}", action: DRAIN')
+            await self.guest.start()
+
     def choose_node(self) -> ProxiedNode:
         """Return a node, all of them equally often. So a short run also meets those that have tenants."""
         self._remaining_nodes = self._remaining_nodes or self.random.sample(self.nodes, len(self.nodes))
