@@ -7,7 +7,8 @@ ones. The choice is kept in variables of the environment, which the other proces
 import math
 import os
 import secrets
-from collections.abc import Sequence
+from collections import Counter
+from collections.abc import Iterator, Sequence
 
 from hypothesis import HealthCheck, settings
 from hypothesis.internal.conjecture import providers
@@ -20,6 +21,7 @@ _PERCENT_VARIABLE = "TEST_PERCENT"
 _SEED_VARIABLE = "TEST_SEED"
 _DEFAULT_EXAMPLES = 100
 """What a property without a number of its own gets in the full run."""
+_MAX_DRAW_FACTOR = 4
 _SEEDS_PER_RUN = 10_000
 """The first seed of a run is a multiple of this, so the last digits of a seed are the same in each run."""
 
@@ -82,6 +84,25 @@ def scale_examples(full_count: int) -> int:
     """Return this run's share of `full_count`. Hypothesis begins with the simplest example, so fewer than three would
     say little."""
     return max(min(full_count, 3), full_count * _read_percent() // 100)
+
+
+class Draws:
+    """Numbers the draws of a law that needs enough examples of some kinds, which it counts in `found`.
+
+    An unlucky seed gets more than `min_count` draws, so the law fails only if its generator seldom makes such examples.
+    """
+
+    def __init__(self, min_count: int, **needed: int) -> None:
+        self.found: Counter[str] = Counter()
+        self._min_count = min_count
+        self._needed = Counter(needed)
+
+    def __iter__(self) -> Iterator[int]:
+        count = 0
+        while count < self._min_count or self._needed - self.found:
+            assert count < _MAX_DRAW_FACTOR * self._min_count, f"{count} draws lack {self._needed - self.found}"
+            yield count
+            count += 1
 
 
 def _read_percent() -> int:

@@ -6,7 +6,6 @@ bulk. Their ids and times differ, so these are left out of the comparison.
 
 import random
 import re
-from collections import Counter
 from contextlib import closing
 from dataclasses import asdict
 from datetime import date
@@ -24,7 +23,7 @@ from engine.model.principal import Principal
 from engine.runtime.refusals import unwrap
 from memql.errors import Refusal
 from server.typedefs.parser import parse_typedefs
-from tests.harness.example_counts import list_seeds
+from tests.harness.example_counts import Draws, list_seeds
 from tests.harness.worlds.consolidation import ADA, ADMIN, BO, CLERK, World
 
 PRINCIPALS = (ADA, ADA, BO, CLERK, ADMIN, Principal("usr_cy", is_end_user=True))
@@ -153,16 +152,16 @@ def open_tenant(directory):
 @pytest.mark.parametrize("seed", list_seeds(4))
 def test_bulk_writes_equal_single_ones(tmp_path, monkeypatch, seed):
     rng = random.Random(seed)
-    outcomes = Counter()
+    draws = Draws(100, bulk=21, refused=6)
 
     def draft_and_count(*arguments):
         findings = bulk_statement.draft_in_bulk(*arguments)
-        outcomes["bulk"] += findings is not None
+        draws.found["bulk"] += findings is not None
         return findings
 
     monkeypatch.setattr(plan, "draft_in_bulk", draft_and_count)
     with open_tenant(tmp_path / "bulk") as bulk, open_tenant(tmp_path / "single") as single:
-        for step in range(100):
+        for step in draws:
             principal = rng.choice(PRINCIPALS)
             text = create_statement(rng)
             parameters = {"rows": create_rows(rng)}
@@ -173,7 +172,7 @@ def test_bulk_writes_equal_single_ones(tmp_path, monkeypatch, seed):
             monkeypatch.setattr(bulk_statement, "MIN_BULK_ROWS", 10**9)
             assert describe(result) == describe(run(single, text, parameters, principal)), (text, parameters)
             assert describe_records(bulk, position) == describe_records(single, position), (text, parameters)
-            outcomes["refused"] += isinstance(result, Refusal)
+            draws.found["refused"] += isinstance(result, Refusal)
 
             if rng.random() < 0.12:
                 assert interfere(random.Random(step), bulk, principal) == interfere(
@@ -184,8 +183,6 @@ def test_bulk_writes_equal_single_ones(tmp_path, monkeypatch, seed):
             for text, as_of in product(READS, (bulk.position // 2, None)):
                 request = (text, {}, principal, ReadOptions(as_of=as_of))
                 assert describe(unwrap(run(bulk, *request))) == describe(run(single, *request))
-    assert outcomes["bulk"] > 20
-    assert outcomes["refused"] > 5
 
 
 def test_maps_in_json_fields_are_written_in_bulk(tmp_path, monkeypatch):

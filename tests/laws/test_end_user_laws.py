@@ -5,12 +5,11 @@ and text scores, which depend on the whole tenant (docs/reference/security.md).
 """
 
 import random
-from collections import Counter
 
 import pytest
 
 from server.auth.identity import ROLES, Role, make_principal
-from tests.harness.example_counts import list_seeds
+from tests.harness.example_counts import Draws, list_seeds
 from tests.harness.hash_embedder import HashEmbedder
 
 STEPS = 50
@@ -123,7 +122,7 @@ async def settle(admin):
 @pytest.mark.parametrize("seed", list_seeds(4))
 @pytest.mark.slow
 async def test_end_user_changes_no_read_of_another(open_server, seed):
-    rng, outcomes = random.Random(seed), Counter()
+    rng, draws = random.Random(seed), Draws(STEPS, written=STEPS // 6, refused=STEPS // 6)
     limits = {"consolidation_gather_ms": 0, "text_commit_ms": 0, "usage_gather_ms": 1, "theme_quiet_ms": 3_600_000}
     async with open_server(HashEmbedder(), consolidate=True, limits=limits) as admin:
         await create_organization(admin)
@@ -134,7 +133,7 @@ async def test_end_user_changes_no_read_of_another(open_server, seed):
             for name in ("ines", "omar")
         }
         reads = {name: await read_everything(user) for name, user in users.items()}
-        for _ in range(STEPS):
+        for _ in draws:
             actor, other = rng.sample(sorted(users), 2)
             items = [item for read in reads.values() for item in read["items"]["nodes"]]
             ids = [item["id"] for item in items] + [
@@ -148,8 +147,7 @@ async def test_end_user_changes_no_read_of_another(open_server, seed):
             )
             document = f"mutation ($input: {input_type}!) {{ result: {mutation}(input: $input) {{ {selection} }} }}"
             result = (await users[actor].ask(document, None, input=fields))["result"]
-            outcomes["refused" if "message" in result else "written"] += 1
+            draws.found["refused" if "message" in result else "written"] += 1
             await settle(admin)
             assert await read_everything(users[other]) == reads[other], (actor, mutation, fields)
             reads[actor] = await read_everything(users[actor])
-    assert min(outcomes["written"], outcomes["refused"]) >= STEPS // 6, outcomes

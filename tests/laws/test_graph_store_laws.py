@@ -33,7 +33,7 @@ from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql.compiler import compile_query
 from memql.errors import Refusal
-from tests.harness.example_counts import list_seeds
+from tests.harness.example_counts import Draws, list_seeds
 from tests.harness.oracle.comparison import comparable_value
 from tests.harness.other_engine import ENGINE, run_tests_with_ladybug
 from tests.harness.store_calls import graph_statements, with_limits
@@ -196,10 +196,9 @@ def test_store_and_cache_return_the_same_rows_in_the_same_order(world: RandomTen
     """Also while the store is behind the read or ahead of it, and its answer could be wrong."""
     # Ladybug gets only the patterns of one relation, so it needs more queries to answer as many.
     query_count = 50 if world.tenant.stores.graph.joins_relations else 250
-    answered_count = compare_stores(world, query_count)
-    if answered_count < MIN_ANSWERED_QUERIES:  # In a sparse world, few random patterns match.
-        answered_count += compare_stores(world, 3 * query_count)
-    assert answered_count >= MIN_ANSWERED_QUERIES
+    draws = Draws(query_count, answered=MIN_ANSWERED_QUERIES)
+    for _ in draws:
+        draws.found["answered"] += compare_stores(world, 1)
 
     for _ in range(4):
         position = world.tenant.position

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from tests.harness.example_counts import list_seeds
+from tests.harness.example_counts import Draws, list_seeds
 
 EXAMPLES = 60
 WORDS = ("tea", "rain", "Ada", "Tea")
@@ -168,15 +168,14 @@ async def random_data(caller: Any, request: Any) -> RandomData:
 @pytest.mark.slow
 async def test_filter_equals_a_memql_condition(random_data: RandomData) -> None:
     """With nested relations, nulls beneath several negations, and provenance, which also leads to retired items."""
-    selective_filters = 0
-    for _ in range(EXAMPLES):
+    draws = Draws(EXAMPLES, selective_filters=EXAMPLES // 4 + 1)
+    for _ in draws:
         where, text = random_data.random_filter("n")
         page = (await random_data.caller.ask(PAGE, None, where=where, first=100))["items"]
         rows = await random_data.run_query(f"MATCH (n) WHERE {text} RETURN n.id AS id ORDER BY n.recorded_at")
         assert [node["id"] for node in page["nodes"]] == [id_ for (id_,) in rows], (where, text)
         assert page["totalCount"] == len(rows)
-        selective_filters += 0 < len(rows) < 26
-    assert selective_filters > EXAMPLES // 4, "too few filters match only a part of the items"
+        draws.found["selective_filters"] += 0 < len(rows) < 26
 
 
 @pytest.mark.slow

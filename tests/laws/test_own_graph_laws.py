@@ -14,7 +14,7 @@ from engine.model.principal import Principal
 from engine.runtime.refusals import unwrap
 from memql.optimizer import count_pushdown
 from memql.optimizer.rules import OPTIMIZER_RULES
-from tests.harness.example_counts import list_seeds
+from tests.harness.example_counts import Draws, list_seeds
 from tests.harness.oracle.comparison import REFUSAL, compile_question, run_on_engine, run_on_oracle
 from tests.harness.store_calls import with_limits
 from tests.harness.worlds.consolidation import ADA, ADMIN, BO
@@ -63,19 +63,19 @@ def test_arrays_and_oracle_return_the_same_rows(tmp_path, monkeypatch, seed):
     monkeypatch.setattr(count_pushdown, "MIN_DEGREE", 0)
     monkeypatch.setattr(statistics, "_MIN_SHARED_ITEMS", 0)
     monkeypatch.setattr(adjacency, "BLOCK_ROWS", 8)
-    rng = random.Random(seed)
+    rng, draws = random.Random(seed), Draws(1, answered=QUESTIONS_PER_VIEW + 1)
     harbour = Harbour(tmp_path, embedder=None)
     with closing(harbour.tenant) as tenant:
         grow_graph(harbour, rng, 0, 10)
         share_memory(harbour)
-        answered = check_questions(tenant, rng, rng.choice((ADA, BO, ADMIN)), None)
+        draws.found["answered"] += check_questions(tenant, rng, rng.choice((ADA, BO, ADMIN)), None)
 
         # The lists, masks and columns from before must follow these writes.
         earlier_position = tenant.position
         grow_graph(harbour, rng, 10, 4)
-        answered += check_questions(tenant, rng, BO, None)
-        answered += check_questions(tenant, rng, rng.choice((ADA, ADMIN)), None)
-        answered += check_questions(
-            tenant, rng, rng.choice((ADA, BO, ADMIN)), rng.randint(earlier_position - 7, tenant.position)
-        )
-    assert answered > QUESTIONS_PER_VIEW
+        for _ in draws:
+            draws.found["answered"] += check_questions(tenant, rng, BO, None)
+            draws.found["answered"] += check_questions(tenant, rng, rng.choice((ADA, ADMIN)), None)
+            draws.found["answered"] += check_questions(
+                tenant, rng, rng.choice((ADA, BO, ADMIN)), rng.randint(earlier_position - 7, tenant.position)
+            )

@@ -14,7 +14,7 @@ from engine.database.query.queries import run
 from engine.model.commands import Undo
 from engine.runtime.refusals import unwrap
 from memql.errors import Refusal
-from tests.harness.example_counts import list_seeds
+from tests.harness.example_counts import Draws, list_seeds
 from tests.harness.oracle.comparison import comparable_result
 from tests.harness.worlds.consolidation import ADA, BO, World
 from tests.harness.worlds.queries import QuestionGenerator
@@ -213,10 +213,10 @@ WRITES = (
 @pytest.mark.slow
 def test_queries_see_a_draft_as_they_see_it_committed(tmp_path, seed):
     """A random query returns the same rows after a write in the same statement as on its own afterwards."""
-    rng, compared_count = random.Random(seed), 0
+    rng, draws = random.Random(seed), Draws(40, compared=11)
     with open_tenant(tmp_path) as tenant:
         fill(tenant, rng)
-        for _ in range(40):
+        for _ in draws:
             question, principal = QuestionGenerator(rng).generate(), rng.choice(PRINCIPALS)
             if "recorded_at" in question.text or "valid_from" in question.text:
                 continue  # A draft doesn't have the time of its commit.
@@ -226,5 +226,4 @@ def test_queries_see_a_draft_as_they_see_it_committed(tmp_path, seed):
                 names = [column.name for column in results[0].columns]
                 drafted, committed = (comparable_result(question, names, result.rows) for result in results)
                 assert drafted == committed, text
-                compared_count += 1
-    assert compared_count > 10
+                draws.found["compared"] += 1
