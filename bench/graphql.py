@@ -62,7 +62,8 @@ from server.graphql.schema import make_schema
 from server.http.app import make_app_from_settings
 
 ROWS, HUBS, RELATIONS = 1_000, 50, 20
-LIMITS = Limits(read_rows=2_000, wait_ms=600_000)
+# Themes would change the position, which the responses of both servers must share.
+LIMITS = Limits(read_rows=2_000, wait_ms=600_000, theme_quiet_ms=3_600_000)
 FIELDS = "id kind version text author importance"
 QUERIES = {
     "1,000 nodes of 6 fields": f"{{ memories(first: 1000) {{ nodes {{ {FIELDS} }} }} }}",
