@@ -22,6 +22,7 @@ _SEED_VARIABLE = "TEST_SEED"
 _DEFAULT_EXAMPLES = 100
 """What a property without a number of its own gets in the full run."""
 _MAX_DRAW_FACTOR = 4
+"""How many times its usual draws a law may take with a new seed."""
 _SEEDS_PER_RUN = 10_000
 """The first seed of a run is a multiple of this, so the last digits of a seed are the same in each run."""
 
@@ -87,9 +88,10 @@ def scale_examples(full_count: int) -> int:
 
 
 class Draws:
-    """Numbers the draws of a law that needs enough examples of some kinds, which it counts in `found`.
+    """The loop of a law that needs enough examples of some kinds. The law counts them in `found`.
 
-    An unlucky seed gets more than `min_count` draws, so the law fails only if its generator seldom makes such examples.
+    A fixed seed must find them in `min_count` draws, so a generator that gets worse fails. A new seed may be unlucky,
+    and gets more draws.
     """
 
     def __init__(self, min_count: int, **needed: int) -> None:
@@ -98,9 +100,10 @@ class Draws:
         self._needed = Counter(needed)
 
     def __iter__(self) -> Iterator[int]:
+        max_count = self._min_count * (_MAX_DRAW_FACTOR if read_first_seed() else 1)
         count = 0
         while count < self._min_count or self._needed - self.found:
-            assert count < _MAX_DRAW_FACTOR * self._min_count, f"{count} draws lack {self._needed - self.found}"
+            assert count < max_count, f"after {count} draws, examples are missing: {dict(self._needed - self.found)}"
             yield count
             count += 1
 
