@@ -29,19 +29,16 @@ def print_schema(
     if against is None:
         typer.echo(schema_text(), nl=False)
         return
-    from graphql import GraphQLError
-
-    from engine.runtime.clock import SystemClock
-    from memql.types.values import instant
-    from server.graphql.schema_compatibility import find_breaks
+    from graphql import GraphQLError, build_schema, find_breaking_changes
 
     if not against.is_file():
         exit_with_problems([f"NOT_FOUND: there is no file {against}"])
-    saved_schema = read_text_or_exit(str(against))
     try:
-        breaking_changes = find_breaks(saved_schema, schema_text(), instant(SystemClock().now()).date())
+        saved_schema = build_schema(read_text_or_exit(str(against)), assume_valid=True)
     except GraphQLError, TypeError:  # The library raises `TypeError` for a schema whose types don't fit together.
         exit_with_problems([f"NO_SCHEMA: {against} is not a GraphQL schema (save one with `memql schema > FILE`)"])
-    for change in breaking_changes:
-        typer.echo(change)
+
+    breaking_changes = find_breaking_changes(saved_schema, build_schema(schema_text()))
+    for description in sorted(change.description for change in breaking_changes):
+        typer.echo(description)
     raise typer.Exit(ExitCode.PARTLY if breaking_changes else ExitCode.OK)
