@@ -170,8 +170,6 @@ class NodeType(PropertiesType):
     is_screened: bool = True
     has_vectors: bool = True
     has_words: bool = True
-    former_plural: str | None = None
-    """The name that 0.6.0 gave to the list, if that was another."""
     team: str | None = None
     access: AccessRule = NO_RULE
     operations: frozenset[str] = OPERATIONS

@@ -47,7 +47,7 @@ def upper_first(name: str) -> str:
 
 
 def pluralize(name: str) -> str:
-    """Return the regular English plural of a name, which 0.6.0 gave to every list. See `correct_plural`.
+    """Return the regular English plural of a name. A list has it if its `correct_plural` is taken.
 
     >>> [pluralize(name) for name in ("category", "box", "day", "salesPerson")]
     ['categories', 'boxes', 'days', 'salesPeople']

@@ -52,7 +52,7 @@ from server.typedefs.statements import returns_maps
 
 _SWITCHES = ("exclude", "query", "mutation", "subscription")
 _RESERVED_LABELS = frozenset(kind.name for kind in KINDS) - ADDED_KINDS
-"""A tenant may have declared a kind before it was added to ours, and have a type for it."""
+"""A journal may declare its own kind under one of `ADDED_KINDS`, and have a type for it."""
 
 
 def parse_typedefs(text: str) -> TypeDefinitions | Refusal:
@@ -106,8 +106,8 @@ class _Parser(FieldReader):
         return self._read_directives(node, tuple(DIRECTIVES))
 
     def _find_result_names(self, outline: Outline) -> set[str]:
-        """Return the types that describe maps. Nothing marks them: up to version 5 of `@neo4j/graphql`, and in our
-        0.6.0, a type of nodes needs no `@node`."""
+        """Return the types that describe maps. Nothing marks them: up to version 5 of `@neo4j/graphql`, and in
+        stored definitions, a type of nodes needs no `@node`."""
         fields = [field for node in (*outline.objects, *outline.roots) for field in node.fields or ()]
         related = {name_type(field.type) for field in fields if has_directive(field, "relationship")}
         candidates = {
@@ -339,7 +339,8 @@ def _find_plural(directives: Directives) -> str | None:
 
 
 def _correct_plurals(types: TypeDefinitions, names: Sequence[str]) -> TypeDefinitions:
-    """Give the lists of these types their English plurals, unless a released field has that name."""
+    """Give the lists of these types their English plurals, unless that name is another type's, or its regular plural.
+    The list then keeps its own regular plural."""
     nodes = dict(types.nodes)
     # Mutations and payloads have the same names with capitals.
     taken = {name.lower() for node in nodes.values() for name in (node.name, node.plural)}
@@ -347,5 +348,5 @@ def _correct_plurals(types: TypeDefinitions, names: Sequence[str]) -> TypeDefini
         plural = name_list(name)
         if plural.lower() not in taken:
             taken.add(plural.lower())
-            nodes[name] = replace(nodes[name], plural=plural, former_plural=nodes[name].plural)
+            nodes[name] = replace(nodes[name], plural=plural)
     return replace(types, nodes=nodes)

@@ -11,7 +11,6 @@ from engine.database.query.batch import Column, Floats
 from engine.database.query.execution import QueryExecution
 from engine.database.query.item_queries.aggregation import FUNCTIONS, GroupAggregates, aggregate_columns, sort_groups
 from engine.runtime.refusals import unwrap
-from memql.errors import invalid
 from memql.types.comparison import as_time
 from memql.types.field_values import to_comparable
 from memql.types.values import iso, to_microseconds, to_plain_json
@@ -22,14 +21,12 @@ from server.graphql.app.objects import (
     FieldPath,
     GroupKey,
     find_measures,
-    name_exact_measure,
     name_own_field,
 )
 from server.graphql.app.rows import ListType, RowReader, Rows
 from server.graphql.app.scalars import to_output
 from server.graphql.connections.aggregates import check_grouping
 from server.graphql.execution.selection import Path, RequestedField, nested_fields
-from server.graphql.types.errors import RefusalError
 from server.typedefs.definitions import NUMBERS, TIMES, FieldType, PropertiesType
 
 
@@ -39,8 +36,6 @@ class _Measure(NamedTuple):
     response_path: Path
     path: FieldPath
     type: FieldType
-    exact_name: str | None
-    """For the floats of a `BigInt`, the field that has its exact aggregates."""
 
     @property
     def functions(self) -> Sequence[str]:
@@ -51,7 +46,7 @@ class _Measure(NamedTuple):
         """Return the value of the field for the results of its `functions`."""
         scalar = self.type.name
         if scalar == "BigInt":
-            return self._aggregate_integers([value for value in results[0] or () if type(value) is int])
+            return _aggregate_integers([value for value in results[0] or () if type(value) is int])
         if scalar in NUMBERS:
             return AGGREGATES[scalar](**dict(zip(FUNCTIONS, to_comparable("Float", list(results)), strict=True)))
 
@@ -62,23 +57,11 @@ class _Measure(NamedTuple):
             min=to_output(self.type, times[min(times)]), max=to_output(self.type, times[max(times)])
         )
 
-    def _aggregate_integers(self, numbers: Sequence[int]) -> Any:
-        results: dict[str, Any] = {
-            "min": min(numbers, default=None),
-            "max": max(numbers, default=None),
-            "sum": sum(numbers),
-        }
-        mean = results["sum"] / len(numbers) if numbers else None
-        if self.exact_name is None:
-            return BigIntAggregate(avg=mean, **results)
 
-        for name, number in results.items():
-            if number is not None and float(number) != number:
-                # It is reported only if the operation selects this result.
-                message = f"a Float can't hold {number} exactly"
-                hint = f"select `{self.exact_name} {{ {name} }}`, which is a BigInt"
-                results[name] = RefusalError(invalid("INVALID_TYPE", message, name, hint))
-        return AGGREGATES["BigInt"](avg=mean, **results)
+def _aggregate_integers(numbers: Sequence[int]) -> BigIntAggregate:
+    total = sum(numbers)
+    results: dict[str, Any] = {"min": min(numbers, default=None), "max": max(numbers, default=None), "sum": total}
+    return BigIntAggregate(avg=total / len(numbers) if numbers else None, **results)
 
 
 class AggregateLoader:
@@ -175,9 +158,7 @@ def _match_measures(
     by_name = find_measures(type_)
     for requested in (each for each in fields if each.name in by_name):
         field = by_name[requested.name]
-        has_floats = field.type.name == "BigInt" and requested.name == field.name
-        exact_name = name_exact_measure(type_, field) if has_floats else None
-        yield _Measure(requested.path, FieldPath(field, is_of_relation=is_of_relation), field.type, exact_name)
+        yield _Measure(requested.path, FieldPath(field, is_of_relation=is_of_relation), field.type)
 
 
 def _format_key(scalar: str, key: Any) -> str | None:

@@ -39,7 +39,6 @@ from server.graphql.types.order_inputs import Nulls, SortDirection
 from server.graphql.types.paging import After, Before, First, Last, PageInfo
 from server.graphql.types.scalars import Domain, Position, Timestamp
 from server.typedefs.definitions import (
-    NUMBERS,
     TIMES,
     ComputedField,
     Field,
@@ -91,7 +90,9 @@ def _define_range(scalar: str) -> Any:
 
 
 AGGREGATES: Mapping[str, type] = {
-    **dict.fromkeys(NUMBERS, NumberAggregate),
+    "Int": NumberAggregate,
+    "Float": NumberAggregate,
+    "BigInt": BigIntAggregate,
     "Date": DateAggregate,
     "DateTime": TimeAggregate,
     **{scalar: _define_range(scalar) for scalar in ("LocalDateTime", "Time", "LocalTime", "Duration")},
@@ -140,15 +141,13 @@ def name_own_field(type_: PropertiesType, name: str) -> str:
 
 
 def find_measures(type_: PropertiesType) -> dict[str, PropertyField | ComputedField]:
-    """Return the fields that have aggregates, by the names of these. A `BigInt` has two: floats under its own name, as
-    released, and exact numbers."""
+    """Return the fields that have aggregates, by the names of these. That of a `BigInt` ends with `Exact`."""
     fields = [field for field in list_single_values(type_) if field.type.name in AGGREGATES]
-    exact = {name_exact_measure(type_, field): field for field in fields if field.type.name == "BigInt"}
-    return {field.name: field for field in fields} | exact
+    return {_name_measure(type_, field): field for field in fields}
 
 
-def name_exact_measure(type_: PropertiesType, field: Field) -> str:
-    return name_own_field(type_, f"{field.name}Exact")
+def _name_measure(type_: PropertiesType, field: Field) -> str:
+    return name_own_field(type_, f"{field.name}Exact") if field.type.name == "BigInt" else field.name
 
 
 class ApiClasses(InputClasses):
@@ -352,13 +351,10 @@ class ApiClasses(InputClasses):
         define_object(class_, "Aggregates of the properties of relations.", self._measures(properties), "loaded_fields")
 
     def _measures(self, type_: PropertiesType, properties: PropertiesType | None = None) -> dict[str, Any]:
-        members = []
-        for name, field in find_measures(type_).items():
-            class_ = AGGREGATES[field.type.name] if name == field.name else BigIntAggregate
-            deprecation = None
-            if field.type.name == "BigInt" and name == field.name:
-                deprecation = f"Use `{name_exact_measure(type_, field)}`: a Float can't hold every BigInt."
-            members.append(loaded_field(name, class_, None, Cost(weight=1), deprecation=deprecation))
+        members = [
+            loaded_field(name, AGGREGATES[field.type.name], None, Cost(weight=1))
+            for name, field in find_measures(type_).items()
+        ]
         if properties:
             name, description = name_own_field(type_, "properties"), "Aggregates of the properties of the relations."
             members.append(loaded_field(name, self.relation_measures(properties), description, FREE))

@@ -156,17 +156,14 @@ class _RootFields(FieldFactory):
             return await self._read(info, arguments, None, load)
 
         arguments = [*api.list_arguments(node), *_SEARCH_ARGUMENTS, *READ_ARGUMENTS]
-        resolver = with_arguments(read_page, arguments)
-        for plural in filter(None, (node.plural, node.former_plural)):
-            yield strawberry.field(
-                resolver=resolver,
-                name=plural,
-                graphql_type=api.connection(node),
-                description=f"A page of the `{node.name}` nodes that you may see.",
-                directives=[READ, PAGE_COST],
-                deprecation_reason=None if plural == node.plural else f"Use `{node.plural}`.",
-                metadata=self._describe("page"),
-            )
+        yield strawberry.field(
+            resolver=with_arguments(read_page, arguments),
+            name=node.plural,
+            graphql_type=api.connection(node),
+            description=f"A page of the `{node.name}` nodes that you may see.",
+            directives=[READ, PAGE_COST],
+            metadata=self._describe("page"),
+        )
         yield strawberry.field(
             resolver=with_arguments(read_node, [*api.key_arguments(node), *READ_ARGUMENTS]),
             name=lower_first(node.name), graphql_type=api.object(node) | None, directives=[READ, Cost(weight=1)],
@@ -214,28 +211,20 @@ class _RootFields(FieldFactory):
             draft.create(node, {"input": arguments["input_"]}, arguments.get("owner"))
 
         new, changes = api.creation(node), [*keys, input_of(api.update(node)), _IF_VERSION]
-        plural_name = f"create{upper_first(node.plural)}"
         owner = [_OWNER] if node.is_private else []
-        plural_fields = []
-        for plural in filter(None, (node.plural, node.former_plural)):
-            prefix = upper_first(plural)
-            many = self._define_payload(prefix, plural, list_of(api.object(node)) | None, "The new nodes.")
-            plural_fields.append(
-                (f"create{prefix}", "Creates several nodes.", [input_of(list_of(new)), *owner], create_many, many)
-            )
+        plural = upper_first(node.plural)
+        many = self._define_payload(plural, node.plural, list_of(api.object(node)) | None, "The new nodes.")
 
         for field_name, description, arguments, fill, (payload, result) in (
             (f"create{name}", "Creates a node, with its relations.", [input_of(new), *owner], create, one),
-            *plural_fields,
+            (f"create{plural}", "Creates several nodes.", [input_of(list_of(new)), *owner], create_many, many),
             (f"update{name}", "Changes a node and its relations.", changes, update, one),
             (f"delete{name}", "Deletes a node with its relations.", [*keys, _IF_VERSION], delete, one),
         ):  # fmt: skip
             if not field_name.startswith(tuple(node.operations)):
                 continue
             resolver = with_arguments(self._create_resolver(field_name, fill, payload), [*arguments, *_WRITE_ARGUMENTS])
-            is_deprecated = fill is create_many and field_name != plural_name
             yield strawberry.field(
-                deprecation_reason=f"Use `{plural_name}`." if is_deprecated else None,
                 resolver=resolver, name=field_name, description=description, graphql_type=result | None,
                 directives=[WRITE, Cost(weight=10, multipliers=["input"] if fill is create_many else None)],
                 metadata=self._describe("write"),

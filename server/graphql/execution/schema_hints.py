@@ -15,6 +15,7 @@ from graphql import (
 )
 
 _FIELD = re.compile(r"Cannot query field '\w+' on type '(\w+)'")
+_UNKNOWN_FIELD = re.compile(r"Cannot query field '(\w+)' on type '(\w+)'\.")
 _ARGUMENT = re.compile(r"Unknown argument '\w+' on field '(\w+)\.(\w+)'")
 _INPUT = re.compile(r"Expected value of type '(\w+)!?' (?:to be an object|to include|not to include)")
 _ENUM = re.compile(r"(?:Value '.*' does not exist in|Enum) '(\w+)'")
@@ -44,8 +45,23 @@ def find_schema_hint(error: GraphQLError, schema: GraphQLSchema) -> str:
 
 def add_schema_hint(error: GraphQLError, schema: GraphQLSchema) -> GraphQLError:
     """Return the error with this hint in its message."""
+    match = _UNKNOWN_FIELD.match(error.message)
+    if match and (advice := _advise_on_field(match[1], match[2], schema)):
+        return GraphQLError(f"{match[0]} {advice}.", error.nodes)
+
     hint = find_schema_hint(error, schema)
     return GraphQLError(f"{error.message} {hint}.", error.nodes) if hint else error
+
+
+def _advise_on_field(name: str, type_name: str, schema: GraphQLSchema) -> str:
+    """Return what to use instead of a missing field, where similar names would mislead; else an empty text."""
+    if (type_name, name) == ("Mutation", "declareKind"):
+        return "Define a type with `applyTypedefs` instead"
+
+    type_ = schema.get_type(type_name)
+    if is_object_type(type_) and f"{name}Exact" in type_.fields:  # The aggregates of a `BigInt`.
+        return f"Select `{name}Exact` instead"
+    return ""
 
 
 def _list_names(beginning: str, names: Iterable[str]) -> str:

@@ -34,9 +34,9 @@ async def test_times_compare_by_their_values(api, arguments, numbers):
 
 
 async def test_aggregates_of_a_big_integer_are_never_rounded(api):
-    page = await api.ask("{ trips { aggregate { ticket { min } ticketExact { max } } } }")
-    assert page["aggregate"] == {"ticket": {"min": 7}, "ticketExact": {"max": "1772400000123456789"}}
-    assert "ticketExact { max }" in str(await api.error("{ trips { aggregate { ticket { max } } } }"))
+    page = await api.ask("{ trips { aggregate { ticketExact { min max } } } }")
+    assert page["aggregate"] == {"ticketExact": {"min": "7", "max": "1772400000123456789"}}
+    assert "Select `ticketExact` instead" in str(await api.error("{ trips { aggregate { ticket { max } } } }"))
 
 
 @pytest.mark.parametrize(

@@ -76,14 +76,12 @@ async def test_label_from_a_token_is_refused(caller):
         assert codes(result) == ["UNSUPPORTED_DIRECTIVE"]
 
 
-async def test_released_plural_is_a_deprecated_alias(caller):
+async def test_type_with_a_plural_name_has_one_list(caller):
     api = TypedApi(caller.http)
     await api.apply("type Users { no: Int }")
-    for count, (prefix, name) in enumerate((("Userses", "userses"), ("AllUsers", "allUsers")), 1):
-        mutation = (
-            f"mutation {{ create{prefix}(input: [{{no: 1}}]) {{ ... on {prefix}Payload {{ {name} {{ no }} }} }} }}"
-        )
-        assert await api.ask(mutation) == {name: [{"no": 1}]}
-        assert await api.ask(f"{{ {name} {{ totalCount }} }}") == {"totalCount": count}
-    query = await api.ask('{ __type(name: "Query") { fields { name } } }')
+    mutation = "mutation { createAllUsers(input: [{no: 1}]) { ... on AllUsersPayload { allUsers { no } } } }"
+    assert await api.ask(mutation) == {"allUsers": [{"no": 1}]}
+    assert await api.ask("{ allUsers { totalCount } }") == {"totalCount": 1}
+
+    query = await api.ask('{ __type(name: "Query") { fields(includeDeprecated: true) { name } } }')
     assert query["fields"] == [{"name": "allUsers"}, {"name": "users"}]

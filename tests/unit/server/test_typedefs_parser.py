@@ -87,20 +87,20 @@ def test_file_as_windows_saves_it_is_read():
 
 
 @pytest.mark.parametrize(
-    ("head", "plural", "former_plural"),
+    ("head", "plural"),
     [
-        ("Users", "allUsers", "userses"),
-        ("Series", "allSeries", "serieses"),
-        ("Shelf", "shelves", "shelfs"),
-        ("Address", "addresses", None),
-        ("Human", "humans", None),
-        ('Shelf @plural(value: "shelfs")', "shelfs", None),
-        ("Shelf { a: Int } type Shelves", "shelfs", None),
+        ("Users", "allUsers"),
+        ("Series", "allSeries"),
+        ("Shelf", "shelves"),
+        ("Address", "addresses"),
+        ("Human", "humans"),
+        ('Shelf @plural(value: "shelfs")', "shelfs"),
+        ("Shelf { a: Int } type Shelves", "shelfs"),
     ],
 )
-def test_list_has_the_english_plural_unless_another_name_is_needed(head, plural, former_plural):
+def test_list_has_the_english_plural_unless_another_name_is_needed(head, plural):
     node = next(iter(parse_typedefs(f"type {head} {{ a: Int }}").nodes.values()))
-    assert (node.plural, node.former_plural) == (plural, former_plural)
+    assert node.plural == plural
 
 
 WORDS = (TYPES + BAKERY_TYPES).replace("(", " ( ").replace(")", " ) ").replace(":", " : ").split(" ")
