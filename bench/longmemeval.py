@@ -7,7 +7,8 @@ in DIRECTORY, so a run continues where it was stopped. Tune on `dev` only. `--tu
 weights were fitted, and reports the questions that it lacks separately.
 
 With `--answers`, `memql evaluate` has a language model answer from each context, and judge that. Name the model with
-`--set llm.model=NAME` and perhaps `--set llm.base_url=URL`, and put its key in MEMQL_LLM_KEY. It reads no history.
+`--set language_model=openai:NAME` and perhaps `--set llm.base_url=URL`, and put its key in MEMQL_LLM_KEY. It reads no
+history.
 """
 
 import argparse

@@ -67,7 +67,7 @@ def main() -> None:
     arguments = parser.parse_args()
     month = json.loads(arguments.month.read_text("utf-8"))
     settings = {
-        "fact_extractor": "openai", "llm.base_url": arguments.url, "llm.model": arguments.model,
+        "language_model": "openai", "llm.base_url": arguments.url, "llm.model": arguments.model,
         "llm.timeout_seconds": TIMEOUT_SECONDS, "limits.model_gather_ms": 0,
     }  # fmt: skip
     with tempfile.TemporaryDirectory() as folder:

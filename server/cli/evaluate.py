@@ -38,7 +38,7 @@ def evaluate(
         list[int] | None, typer.Option(min=1, metavar="N", help="Also score contexts of this budget. Can be repeated.")
     ] = None,
     answers: Annotated[
-        bool, typer.Option("--answers", help="Let the model `llm.model` answer from each context, and judge that.")
+        bool, typer.Option("--answers", help="Let the `language_model` answer from each context, and judge that.")
     ] = False,
     weights: Weights = None,
     min_relevance: MinRelevance = None,
@@ -80,6 +80,8 @@ def evaluate(
         search_input["minRelevance"] = min_relevance
     previous = _read_previous(before) if before else None
     model = contexts.create_model(connection.settings, questions) if answers else None
+    if model:
+        connection = contexts.remove_model_option(connection)
     needs_contexts = answers or any(
         each.evidence or each.records or each.sections or not each.expected for each in questions
     )

@@ -2,14 +2,14 @@
 
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import closing
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from statistics import fmean
 from typing import TYPE_CHECKING, Any
 
 from server.cli.data_directory import show_progress
 from server.cli.evaluation_questions import Question
 from server.cli.expected_hits import name_item, parse_item_reference
-from server.cli.options import ExitCode, exit_with_problems
+from server.cli.options import ConnectionOptions, ExitCode, exit_with_problems
 
 if TYPE_CHECKING:
     from engine.memory.llm.answer_writer import Verdict
@@ -108,10 +108,20 @@ def create_model(settings: Settings, questions: Sequence[Question]) -> LanguageM
 
     if all(question.answer is None for question in questions):
         exit_with_problems(['--answers needs lines with the right answer, such as "answer": "tea"'], ExitCode.USAGE)
-    # The default is a hosted model, which must get no memories unless somebody has chosen it.
-    if settings.fact_extractor != "openai" and "model" not in settings.llm.model_fields_set:
-        exit_with_problems(["--answers needs a language model: set `llm.model` and `llm.base_url`"], ExitCode.USAGE)
+    if not settings.has_language_model:
+        message = (
+            "--answers needs a language model: add --set language_model=openai, which uses `llm.base_url` and "
+            "`llm.model` if they are set"
+        )
+        exit_with_problems([message], ExitCode.USAGE)
     return create_language_model(settings, SystemClock())
+
+
+def remove_model_option(connection: ConnectionOptions) -> ConnectionOptions:
+    """Return the options without `--set language_model`. That model is to answer: a server that the command starts
+    would also send it the tenant's messages, and change what is measured."""
+    overrides = [each for each in connection.overrides or () if each.partition("=")[0].strip() != "language_model"]
+    return replace(connection, overrides=overrides)
 
 
 def add_answers(model: LanguageModel, trials: Sequence[Trial]) -> list[str]:

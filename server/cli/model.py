@@ -39,7 +39,7 @@ def try_model(
     Nothing is stored. The model is called, which may cost money. The key of its API is read from the variable
     MEMQL_LLM_KEY.
 
-    [bold]memql model try "I moved to Porto last week." --set fact_extractor=openai --set llm.model=gpt-4.1-mini[/bold]
+    [bold]memql model try "I moved to Porto last week." --set language_model=openai:gpt-4.1-mini[/bold]
     """
     from engine.runtime.clock import SystemClock
     from engine.text.fact_conversion import create_event
@@ -51,7 +51,7 @@ def try_model(
     clock = SystemClock()
     extractor = create_fact_extractor(options.settings, clock)
     if extractor is None:
-        exit_with_problems(["facts are found on this machine: set `fact_extractor` to openai to use a language model"])
+        exit_with_problems(["facts are found on this machine: set `language_model` to openai, gemini or ollama"])
     extractor.model.after_timeout = "stop"
     note = f"waiting up to {extractor.model.options.timeout_seconds:g} seconds for the model (`llm.timeout_seconds`)"
     timer = threading.Timer(_SILENT_SECONDS, print_note, [note])
@@ -93,7 +93,7 @@ def measure_model(
     money. Recall is the share of the labelled facts that are found, and precision the share of all facts that have a
     label.
 
-    [bold]memql model measure --first 10 --set fact_extractor=openai --set llm.model=gpt-4.1-mini[/bold]
+    [bold]memql model measure --first 10 --set language_model=openai:gpt-4.1-mini[/bold]
     """
     from engine.memory.llm.measurement import measure_extractor, read_labelled_messages
     from engine.runtime.clock import SystemClock
@@ -110,7 +110,7 @@ def measure_model(
     model = create_fact_extractor(options.settings, clock)
     parser = create_parser(options.settings.model_copy(update={"fact_extractor": "auto"}))
     if model is None:
-        print_note("no language model is measured: set `fact_extractor` to openai")
+        print_note("no language model is measured: set `language_model` to openai, gemini or ollama")
     if parser is None:
         print_note(MISSING_PARSER)
     extractors: list[FactExtractor | None] = [

@@ -54,7 +54,6 @@ def serve(
     [bold]memql serve --host 0.0.0.0 --set hosts=memql.example.org --set tls.certificate=cert.pem --set
     tls.key=key.pem[/bold]
     """
-    from engine.runtime.cache_files import delete_obsolete_files
     from engine.runtime.clock import SystemClock
     from memql.errors import Problem, Refusal
     from server.auth.local_access import find_key_requirement
@@ -138,7 +137,6 @@ def serve(
                 + "Ctrl-C stops it."
             )
             sys.stdout.flush()
-            delete_obsolete_files()
             if until_unused is not None:
                 arguments = (settings.data, until_unused)
                 threading.Thread(target=_stop_when_unused, args=arguments, name="users", daemon=True).start()
@@ -217,5 +215,5 @@ def _describe_missing_parser(settings: Settings) -> str:
         warning = describe_untested_parser(Parser(model))
         return f"{warning}: {remedy}\n" if warning else ""
     consequences = {"auto": "rules find only a few facts", "parser": "events don't become memories"}
-    consequence = consequences.get(settings.fact_extractor, "names get no categories")
+    consequence = "names get no categories" if settings.has_language_model else consequences[settings.fact_extractor]
     return f"the parser's model is not installed, so {consequence}: {remedy}\n"

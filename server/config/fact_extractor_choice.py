@@ -12,7 +12,7 @@ from urllib.parse import urlsplit
 from memql.errors import Problem
 from server.config.embedder_choice import find_key
 from server.config.listener import is_local
-from server.config.llm_providers import find_provider_problems
+from server.config.llm_providers import find_key_variable
 from server.installation import program_name
 
 if TYPE_CHECKING:
@@ -80,7 +80,7 @@ def create_fact_extractor(
     fallback: FactExtractor | None = None,
 ) -> ModelFactExtractor | None:
     """Create the extractor with the language model of the settings, or return None if they choose none."""
-    if settings.fact_extractor != "openai":
+    if not settings.has_language_model:
         return None
     from engine.memory.llm.model_extractor import ModelFactExtractor
 
@@ -90,13 +90,16 @@ def create_fact_extractor(
 
 
 def find_model_problems(settings: Settings, environ: Mapping[str, str] = os.environ) -> list[Problem]:
-    """Return what is wrong with the setting `language_model`, or with its key."""
-    key = find_key("MEMQL_LLM_KEY", settings.llm.base_url, environ)
-    return find_provider_problems(settings.language_model, settings.llm.base_url, has_key=bool(key))
+    """Return a problem if the language model lacks its key. Only the log of a server would tell otherwise."""
+    variable = find_key_variable(settings.llm.base_url)
+    if settings.has_language_model and variable and not find_key("MEMQL_LLM_KEY", settings.llm.base_url, environ):
+        message = f"the language model `{settings.language_model}` needs a key"
+        return [Problem("SETTING_INVALID", message, "language_model", f"put it into the variable {variable}")]
+    return []
 
 
 def create_language_model(settings: Settings, clock: Clock, environ: Mapping[str, str] = os.environ) -> LanguageModel:
-    """Create the model of the table `[llm]`, whether or not it finds the facts."""
+    """Create the model of the table `[llm]`. The caller has checked that the settings turn it on."""
     from engine.memory.llm.language_model import LanguageModel, LanguageModelOptions
 
     config = settings.llm

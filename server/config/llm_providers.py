@@ -40,29 +40,38 @@ PROVIDERS = {
 }
 
 
-def find_provider_problems(language_model: str, base_url: str, *, has_key: bool) -> list[Problem]:
-    """Return why a server can't use its `language_model`. Only its log would tell otherwise."""
-    if language_model and language_model.partition(":")[0] not in PROVIDERS:
-        message = f"`language_model` must begin with one of {', '.join(PROVIDERS)}, not {language_model!r}"
-        return [Problem("SETTING_INVALID", message, "language_model", "such as `openai` or `ollama:qwen3:8b`")]
-    if language_model and not has_key and (variable := find_key_variable(base_url)):
-        message = f"the language model `{language_model}` needs a key"
-        return [Problem("SETTING_INVALID", message, "language_model", f"put it into the variable {variable}")]
-    return []
+def check_model_choice(name: str, value: object, origin: str) -> Problem | None:
+    """Return the problem with a value of the setting `name`, if it chooses a language model in a wrong way."""
+    if name == "fact_extractor" and value == "openai":
+        message = "`fact_extractor` can't be openai: only `language_model` turns a language model on"
+        hint = (
+            'remove it, and set `language_model = "openai"` (MEMQL_LANGUAGE_MODEL); for another API that is compatible '
+            "with OpenAI's, keep `llm.base_url` and `llm.model` too"
+        )
+        return Problem("SETTING_INVALID", message, origin, hint)
+
+    if name == "language_model" and value and find_provider(str(value)) is None:
+        message = f"`language_model` must begin with one of {', '.join(PROVIDERS)}, not {value!r}"
+        return Problem("SETTING_INVALID", message, origin, "such as `openai` or `ollama:qwen3:8b`; empty for no model")
+    return None
+
+
+def find_provider(language_model: str) -> Provider | None:
+    return PROVIDERS.get(language_model.partition(":")[0])
 
 
 def expand_language_model(values: Mapping[str, Any]) -> Mapping[str, Any]:
     """Return the values of settings with those for which their `language_model` stands."""
-    name, _, model = str(values.get("language_model")).partition(":")
-    if (provider := PROVIDERS.get(name)) is None:
+    language_model = str(values.get("language_model", ""))
+    if (provider := find_provider(language_model)) is None:
         return values
 
     table = {"base_url": provider.base_url, "model": provider.model, **provider.options, **dict(values.get("llm", {}))}
-    if model:
+    if model := language_model.partition(":")[2]:
         table["model"] = model
     if table["model"] == provider.model:
         table.setdefault("reasoning_effort", provider.reasoning_effort)
-    return {**values, "fact_extractor": "openai", "llm": table}
+    return {**values, "llm": table}
 
 
 def find_key_variable(base_url: str) -> str:

@@ -11,7 +11,7 @@ class LanguageModelSettings(BaseModel):
     model_config = ConfigDict(frozen=True, extra="forbid")
 
     base_url: str = Field("https://api.openai.com/v1", min_length=1)
-    """The API that fact_extractor = openai uses; any that is compatible with OpenAI's, such as a local Ollama at
+    """The API that `language_model` uses; any that is compatible with OpenAI's, such as a local Ollama at
     http://127.0.0.1:11434/v1. Its key is read from the variable MEMQL_LLM_KEY, or from OPENAI_API_KEY or
     GEMINI_API_KEY for these providers."""
     model: str = Field("gpt-4.1-mini", min_length=1)

@@ -37,7 +37,7 @@ from server.config.auth_settings import Auth, Tls
 from server.config.backup_settings import BackupSettings
 from server.config.cluster_settings import ClusterSettings
 from server.config.import_limits import ImportLimits
-from server.config.llm_providers import expand_language_model
+from server.config.llm_providers import check_model_choice, expand_language_model, find_provider
 from server.config.llm_settings import LanguageModelSettings
 from server.config.request_limits import RequestLimits
 from server.text_files import read_text
@@ -160,11 +160,13 @@ class Settings(BaseSettings):
     words only and adds a notice, and messages are labelled without their conversation. Only openai sends texts to
     another machine."""
     language_model: str = ""
-    """Turns a language model on: openai, gemini or ollama, perhaps with a model, as in ollama:qwen3:8b. It overrides
-    `fact_extractor`, and sets the defaults of `llm.base_url` and `llm.model`. Messages are then sent to that API."""
-    fact_extractor: Literal["auto", "parser", "rules", "openai"] = "auto"
-    """What finds the facts in events: a parser for English, rules that find far fewer, or a language model. auto is the
-    parser if its model is installed, and rules otherwise. Only openai sends texts to another machine."""
+    """Turns a language model on, which no other setting does: openai, gemini or ollama, perhaps with a model, as in
+    ollama:qwen3:8b. Messages are then sent to its API. It sets the defaults of `llm.base_url` and `llm.model`; for
+    another API that is compatible with OpenAI's, choose openai and set these two."""
+    fact_extractor: Literal["auto", "parser", "rules"] = "auto"
+    """What finds facts on this machine: a parser for English, or rules that find far fewer. auto is the parser if its
+    model is installed, and rules otherwise. Beside a `language_model`, the parser reads documents and stands in if the
+    model fails; with rules, no parser is loaded and nothing does that."""
     parser_directory: Path = Field(default_factory=lambda: default_data_directory() / "models" / "en-core-web-sm")
     """Directory of the parser's model, where `memql parser install` puts it. All data directories share it."""
     mask_stored_secrets: bool = False
@@ -199,6 +201,10 @@ class Settings(BaseSettings):
     """Limits on what one request may use."""
     imports: ImportLimits = ImportLimits()
     """Limits on the files that are imported."""
+
+    @property
+    def has_language_model(self) -> bool:
+        return find_provider(self.language_model) is not None
 
     @model_validator(mode="before")
     @classmethod
@@ -408,6 +414,9 @@ def table_model(info: FieldInfo) -> type[BaseModel] | None:
 
 def _parse_value(name: str, info: FieldInfo, raw_value: object, origin: str, *, is_typed: bool) -> object:
     """Convert a value to the type of its setting, or return a `Problem`."""
+    if problem := check_model_choice(name, raw_value, origin):
+        return problem
+
     kind: Any = info.annotation
     if NoneType in get_args(kind) and str(raw_value).lower() in ("", "none"):
         return None

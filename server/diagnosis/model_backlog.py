@@ -32,9 +32,9 @@ _WAITING_REMEDY = "read the problem in /readyz; without one, use the tenant, or 
 
 
 def check_model_backlog(settings: Settings) -> Iterator[Finding]:
-    if settings.fact_extractor != "openai" and _has_server_with_model(settings):
+    if not settings.has_language_model and _has_server_with_model(settings):
         # No call is made: the estimates only need the sizes of calls.
-        settings = settings.model_copy(update={"fact_extractor": "openai"})
+        settings = settings.model_copy(update={"language_model": "openai"})
     if (extractor := create_fact_extractor(settings, SystemClock())) is None:
         return
 

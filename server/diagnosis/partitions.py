@@ -77,7 +77,7 @@ def _check_sizes(tenant: str, sizes: dict[Partition, int]) -> Iterator[Finding]:
 def check_model_budget(settings: Settings) -> Iterator[Finding]:
     """Say what the daily limits of the language model come to, where several processes or nodes count them."""
     llm, processes = settings.llm, settings.processes
-    if settings.fact_extractor != "openai" or not (settings.cluster.etcd or processes > 1):
+    if not settings.has_language_model or not (settings.cluster.etcd or processes > 1):
         return
     calls, tokens = (max(each // processes, 1) for each in (llm.calls_per_day, llm.tokens_per_day))
     amount = f"may use {calls:,} calls and {tokens:,} tokens a day"

@@ -390,6 +390,6 @@ def make_app_from_settings(
         is_shared=isinstance(peers, ServerProcess),
     )
     app = make_app(settings, registry, clock, schema=schema, in_process=in_process, peers=peers)
-    if parser is None and settings.fact_extractor == "auto":
+    if parser is None and settings.fact_extractor == "auto" and not settings.has_language_model:
         app.state.tenants.notices = (MISSING_PARSER_NOTICE,)
     return app

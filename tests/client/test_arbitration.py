@@ -36,7 +36,8 @@ def judge(*verdicts):
 def model_server():
     with serve_api(judge()) as api:
         settings = {
-            "fact_extractor": "openai",
+            "language_model": "openai",
+            "fact_extractor": "auto",
             "llm.base_url": api.url,
             "llm.attempts": 1,
             "limits.model_gather_ms": 0,

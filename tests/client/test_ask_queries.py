@@ -49,7 +49,7 @@ def model():
 def server(model):
     with (
         serve_api(model.respond) as api,
-        open_with_defaults(settings={"fact_extractor": "openai", "llm.base_url": api.url}) as db,
+        open_with_defaults(settings={"language_model": "openai", "llm.base_url": api.url}) as db,
     ):
         yield db
 

@@ -77,7 +77,7 @@ def test_correction_needs_no_embedder(tmp_path):
 def test_language_model_cannot_make_a_request_of_a_correction(tmp_path):
     model = ScriptedReadings({CORRECTION: {"forget": [{"other_quotes": [NUMBER], "ids": []}]}})
     with serve_api(model.respond) as api:
-        settings = {"fact_extractor": "openai", "llm.base_url": api.url, "llm.read_all": True}
+        settings = {"language_model": "openai", "llm.base_url": api.url, "llm.read_all": True}
         with open_with_defaults(tmp_path, settings | {"limits.model_gather_ms": 0}) as db:
             ann = db.user("ann")
             for text in (NUMBER, CORRECTION):

@@ -56,7 +56,7 @@ def test_a_model_answers_from_each_context_and_judges(command):
     with serve_api(status_response(401)) as api:
         for is_correct in (False, True):
             api.script += map(chat_response, ({"answer": "Sixty"}, {"reason": "So.", "is_correct": is_correct}))
-        command += ["--answers", "--set=llm.model=m", f"--set=llm.base_url={api.url}"]
+        command += ["--answers", "--set=language_model=openai:m", f"--set=llm.base_url={api.url}"]
         output = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=True).stdout
     assert output.splitlines()[-2].split() == ["all", "1", "0.000", "1.000"]
     assert KILN in read_data(api.requests[0])["context"]

@@ -20,7 +20,7 @@ def read_backlog(db):
 
 
 def diagnose(path):
-    (finding,) = check_model_backlog(Settings(data=path, fact_extractor="openai"))
+    (finding,) = check_model_backlog(Settings(data=path, language_model="openai"))
     return f"{finding.status}: {finding.message}"
 
 

@@ -21,7 +21,7 @@ VITAL = claim("Ada must avoid all peanuts", "avoids", "peanuts", "food", is_vita
 def open_with_model(path, respond, **settings):
     with serve_api(respond) as api:
         settings |= {
-            "fact_extractor": "openai",
+            "language_model": "openai",
             "llm.base_url": api.url,
             "limits.model_gather_ms": 0,
             "llm.attempts": 1,

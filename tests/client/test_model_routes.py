@@ -79,7 +79,7 @@ def test_reading_replaces_all_that_was_derived_locally(tmp_path, route):
             always = read_context(add_month(db), "What is the capital of Peru?")
             assert ("silver" in always, "bullet" in always, "dog" in always) == (True, True, False)
     with serve_api(model.respond) as api:
-        settings = {"fact_extractor": "openai", "llm.base_url": api.url, "limits.model_gather_ms": 0}
+        settings = {"language_model": "openai", "llm.base_url": api.url, "limits.model_gather_ms": 0}
         settings |= {"llm.breaker_failures": 1, "llm.rest_seconds": 2, "llm.attempts": 1}
         with open_with_defaults(tmp_path, settings, timeout=300) as db:
             ada, model.is_down = db.user("ada", name="Ada"), route == "after an outage"

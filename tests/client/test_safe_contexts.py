@@ -54,7 +54,7 @@ def test_setting_masks_events_and_answers_before_they_are_stored():
 def test_no_secret_goes_to_the_api_of_a_model():
     with serve_api() as embedder, serve_model() as model:
         settings = {"embedder": "openai", "embedding.base_url": embedder.url, "embedding.dimensions": WIDTH}
-        settings |= {"fact_extractor": "openai", "llm.base_url": model.url, "llm.model": "m"}
+        settings |= {"language_model": "openai", "llm.base_url": model.url, "llm.model": "m"}
         with memql.open(settings=settings, program=forked_program()) as db:
             ann = db.user("ann")
             ann.add(f"I deploy with {TOKEN} on Fridays.")

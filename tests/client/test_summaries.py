@@ -89,6 +89,11 @@ def test_messages_that_follow_a_call_are_read_together(tmp_path):
         assert len(api.requests) <= 2
 
 
+def test_model_as_fact_extractor_is_refused():
+    with pytest.raises(UnavailableError, match="only `language_model` turns a language model on"):
+        memql.open(settings=SETTINGS | {"fact_extractor": "openai"}, program=forked_program())
+
+
 def test_unknown_provider_is_refused():
     with pytest.raises(UnavailableError, match="openai, gemini, ollama"):
         memql.open(language_model="gpt-4.1", settings=SETTINGS, program=forked_program())

@@ -22,7 +22,7 @@ def wait_for_facts(user, *texts):
 
 @pytest.mark.slow
 def test_parser_stands_in_for_a_wrong_or_late_model(api):
-    settings = {"fact_extractor": "openai", "llm.base_url": api.url, "llm.timeout_seconds": 1, "llm.rest_seconds": 0}
+    settings = {"language_model": "openai", "llm.base_url": api.url, "llm.timeout_seconds": 1, "llm.rest_seconds": 0}
     with open_with_defaults(settings=settings | {"limits.model_gather_ms": 1}) as db:
         ada, ben = db.user("ada", name="Ada"), db.user("ben", name="Ben")
         wrong = fact(HOME, object="Norvik", object_type="organization", tense="past", text="Ada lives in Porto.")

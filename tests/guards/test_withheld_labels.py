@@ -142,7 +142,7 @@ def test_ask_sends_none_of_it():
         chat_response({"facts": [], "answer": "It was missed [1]."})(handler)
 
     with serve_api(respond) as api:
-        settings = {"fact_extractor": "openai", "llm.base_url": api.url}
+        settings = {"language_model": "openai", "llm.base_url": api.url}
         with open_with_defaults(settings=settings) as db:
             tell(ann := db.user("ann"), *TICKETS[2])
             set_labels(db, withheld=["health"])

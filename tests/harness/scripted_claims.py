@@ -124,7 +124,7 @@ def serve_claims():
     model = ScriptedClaims()
     with serve_api(model.respond) as api:
         settings = {"llm.base_url": api.url, "limits.model_gather_ms": 0, "llm.attempts": 1}
-        yield model, settings | {"fact_extractor": "openai"}
+        yield model, settings | {"language_model": "openai", "fact_extractor": "auto"}
 
 
 @contextmanager

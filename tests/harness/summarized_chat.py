@@ -21,7 +21,7 @@ SUMMARY = {"summary": "They gave up on Redis.", "messages": [2, 5]}
 
 
 def open_with_model(path, api, **limits):
-    settings = {**SETTINGS, "llm.base_url": api.url, "llm.attempts": 1}
+    settings = {**SETTINGS, "fact_extractor": "auto", "llm.base_url": api.url, "llm.attempts": 1}
     settings |= {f"limits.{name}": value for name, value in limits.items()}
     return memql.open(path, language_model="ollama:tiny:1b", settings=settings, program=forked_program())
 

@@ -100,7 +100,7 @@ def test_doctor_checks_the_partitions_against_the_settings(tmp_path, monkeypatch
 
 def test_the_budget_of_the_model_is_stated_for_each_process_and_node():
     def describe(**values):
-        return " ".join(each.message for each in check_model_budget(Settings(fact_extractor="openai", **values)))
+        return " ".join(each.message for each in check_model_budget(Settings(language_model="openai", **values)))
 
     assert describe() == ""
     assert "each of the 4 processes may use 1,250 calls and 2,500,000 tokens" in describe(processes=4)

@@ -81,7 +81,7 @@ class LlamaServer:
 
     def create_settings(self, seconds: float = CALL_SECONDS) -> dict[str, str | float]:
         return {
-            "fact_extractor": "openai", "llm.base_url": f"{self.url}/v1", "llm.model": "local", "llm.temperature": 0,
+            "language_model": "openai", "llm.base_url": f"{self.url}/v1", "llm.model": "local", "llm.temperature": 0,
             "llm.output_tokens": 700, "llm.timeout_seconds": seconds,
         }  # fmt: skip
 

@@ -10,8 +10,8 @@ from server.cluster.versions import CLUSTER_VERSIONS
 from server.config.settings import Settings, setting_fields, setting_value
 
 _SHARED_SETTINGS = (
-    "tenant", "create_tenants", "fact_extractor", "llm.model", "webhook_destinations", "auth.jwt.", "limits.",
-    "requests.",
+    "tenant", "create_tenants", "fact_extractor", "language_model", "llm.model", "webhook_destinations", "auth.jwt.",
+    "limits.", "requests.",
 )  # fmt: skip
 """Names and prefixes of the settings that responses depend on. None of them is a secret."""
 _MACHINE_SETTINGS = frozenset({

@@ -47,7 +47,7 @@ _NO_MODEL = Refusal(
             "NO_LANGUAGE_MODEL",
             "this server has no language model, so it can't answer",
             "",
-            'set `fact_extractor = "openai"` and `llm.model`, or give `promptContext` to a model of your own',
+            "set `language_model`, or give `promptContext` to a model of your own",
         ),
     ),
 )

@@ -106,5 +106,5 @@ def start_command(memql: CommandLine, *arguments: str, **files: int) -> ForkedPr
 
 
 def try_model(api: Api, *words: str) -> Result:
-    options = ("--set", "fact_extractor=openai", "--set", f"llm.base_url={api.url}", "--set", "llm.attempts=1")
+    options = ("--set", "language_model=openai", "--set", f"llm.base_url={api.url}", "--set", "llm.attempts=1")
     return CliRunner().invoke(app, ["model", "try", *words, *options], env={"COLUMNS": "200"})

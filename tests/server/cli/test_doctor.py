@@ -84,7 +84,7 @@ def test_unusable_settings_and_models_are_found(data: Path, tmp_path: Path) -> N
     with serve_api(status_response(401)) as api:
         findings = diagnose(
             data, "host=0.0.0.0", "backup.target=backups", "embedder=minilm", f"embedding.minilm_directory={tmp_path}",
-            "fact_extractor=openai", f"parser_directory={tmp_path}", f"llm.base_url={api.url}", "llm.model=m",
+            "fact_extractor=auto", f"parser_directory={tmp_path}", "language_model=openai:m", f"llm.base_url={api.url}",
         )  # fmt: skip
     assert len(findings["settings"]) == 3
     assert "embedder install" in findings["embedder"][0]

@@ -79,7 +79,7 @@ def test_no_model_is_called_without_the_setting(api: Api) -> None:
     """Not even if its address and key are set."""
     result = CliRunner().invoke(app, ["model", "try", "I live in Porto.", "--set", f"llm.base_url={api.url}"])
     assert result.exit_code == ExitCode.FAILED
-    assert "set `fact_extractor` to openai" in result.stderr
+    assert "set `language_model` to openai" in result.stderr
     assert create_fact_extractor(Settings(), SystemClock(), {"MEMQL_LLM_KEY": "ours"}) is None
     assert not api.requests
 
@@ -94,7 +94,7 @@ def test_no_model_is_called_without_the_setting(api: Api) -> None:
     ],
 )
 def test_key_is_sent_only_to_its_api(url: str, environ: dict[str, str], key: str) -> None:
-    settings = Settings.model_validate({"fact_extractor": "openai", "llm": {"base_url": url, "model": "m"}})
+    settings = Settings.model_validate({"language_model": "openai", "llm": {"base_url": url, "model": "m"}})
     extractor = create_fact_extractor(settings, SystemClock(), environ)
     assert extractor
     assert extractor.method == "m, prompt 7"
@@ -108,7 +108,7 @@ def test_consolidate_stops_before_it_calls_the_model_too_often(api: Api, tmp_pat
     file = tmp_path / "talk.jsonl"
     file.write_text("\n".join(map(json.dumps, events)), "utf-8")
     directory = ("--data", str(tmp_path / "data"), "--set", "embedder=none")
-    model = ("--set", "fact_extractor=openai", "--set", f"llm.base_url={api.url}", "--set", "llm.model=m")
+    model = ("--set", "language_model=openai", "--set", f"llm.base_url={api.url}", "--set", "llm.model=m")
 
     def run(*words: str, options: tuple[str, ...] = ()) -> Result:
         return CliRunner().invoke(app, [*words, *directory, *options], env={"COLUMNS": "200"})
@@ -143,7 +143,7 @@ def test_measure_compares_facts_with_labels(api: Api, monkeypatch: pytest.Monkey
         fact("I work at Halden Marine as a welder.", subject="I", object="Halden Marine"),
     ]
     api.script.extend(chat_response({"facts": [reply]}) for reply in replies)
-    options = ("--set", "fact_extractor=openai", "--set", f"llm.base_url={api.url}", "--format", "json")
+    options = ("--set", "language_model=openai", "--set", f"llm.base_url={api.url}", "--format", "json")
     _, *words = shlex.split(read_examples("guides/language-model.md", "sh")[1].replace("--first 15", "--first 3"))
     result = CliRunner().invoke(app, [*words, *options])
     assert result.exit_code == ExitCode.OK, result.output

@@ -149,10 +149,11 @@ def test_a_model_answers_and_judges_until_it_fails(folder: Path) -> None:
     text = '{"question": "What does the shed need?", "answer": "Stone tiles"}\n' * 3
     with serve_api(status_response(401)) as api:
         command = ("evaluate", "-", "--answers", "--format=json", f"--set=llm.base_url={api.url}")
-        assert "needs a language model" in run(folder, *command, stdin=text).stderr
+        assert "--set language_model=openai" in run(folder, *command, "--set=llm.model=m", stdin=text).stderr
+        assert not api.requests
         for is_correct in (True, False):
             api.script += map(chat_response, ({"answer": "Slate [1]"}, {"reason": "So.", "is_correct": is_correct}))
-        result = run(folder, *command, "--set=llm.model=m", stdin=text)
+        result = run(folder, *command, "--set=language_model=openai:m", stdin=text)
     score = json.loads(result.stdout)["contexts"]["1000"]
     assert (score["answered"], score["correct"], score["complete"]) == (2, 0.5, None)
     assert (result.exit_code, "stdin:3" in result.stderr) == (ExitCode.FAILED, True)
