@@ -18,7 +18,7 @@ class Limits(BaseModel):
     name_characters: int = Field(200, ge=1)
     """Longest name, role, tag or label: they are shown in lists and stored in indexes."""
     key_characters: int = Field(1_000, ge=1)
-    """Longest external key, unless `name_characters` is larger: a path, or a namespace with a key in it."""
+    """Longest external key: a path, or a namespace with a key in it."""
     properties_bytes: int = Field(4_194_304, ge=1)
     """Size of all properties of an item as JSON: a text of maximum length in any script. Every read of the item loads
     them completely."""
@@ -57,7 +57,7 @@ class Limits(BaseModel):
 
     # Tenants: content
     kinds: int = Field(200, ge=1)
-    """Kinds, labels and relation kinds that a tenant may declare: each compiled query contains the catalog."""
+    """Labels, relation kinds, predicates or indexes of a tenant: each compiled query contains the catalog."""
     properties_per_kind: int = Field(200, ge=1)
     """Declared properties of one kind: each is a column in the graph store."""
     dependency_steps: int = Field(10_000, ge=1)

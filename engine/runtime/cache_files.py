@@ -40,13 +40,6 @@ def write_cache_file(name: str, version: str, content: bytes) -> None:
             file.writelines((_compute_checksum(version, content), content))
 
 
-def delete_obsolete_files() -> None:
-    """Delete the compiled code that release 0.3.0 kept, in a file for each version of Python."""
-    with suppress(OSError, RuntimeError):
-        for path in _locate("").glob("code.*"):
-            path.unlink()
-
-
 def _locate(name: str) -> Path:
     """Return the path of a file. Raise `RuntimeError` if the account has no home directory."""
     configured = Path(os.environ.get("XDG_CACHE_HOME", ""))

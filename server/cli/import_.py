@@ -259,7 +259,9 @@ def create_read_options(
         raise typer.BadParameter(message, param_hint="--from")
     limits = connection.settings.limits
     if connection.url:  # The limits of that server are unknown, so it checks them itself.
-        limits = limits.model_copy(update={"text_characters": sys.maxsize, "name_characters": sys.maxsize})
+        limits = limits.model_copy(
+            update=dict.fromkeys(("text_characters", "name_characters", "key_characters"), sys.maxsize)
+        )
     return ReadOptions(
         stream,
         zone,

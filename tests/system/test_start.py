@@ -35,16 +35,6 @@ def test_command_imports_no_other_commands():
 
 
 @pytest.mark.slow
-def test_server_deletes_the_code_cache_of_an_earlier_release(tmp_path, monkeypatch):
-    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
-    (tmp_path / "memql").mkdir()
-    for name in ("code.30b02f0", "model.int8"):
-        (tmp_path / "memql" / name).touch()
-    memql.open(settings={"embedder": "none"}).close()
-    assert [path.name for path in (tmp_path / "memql").iterdir()] == ["model.int8"]
-
-
-@pytest.mark.slow
 @needs_parser
 def test_program_that_only_reads_never_imports_spacy(tmp_path):
     python, *launcher = find_program()

@@ -146,3 +146,23 @@ async def test_keys_may_be_longer_than_names(caller):
     await caller.do("recordEvents", stream={"key": key}, events=[{"content": "tea", "externalKey": key}])
     await caller.do("correctItem", key=key, kind="Stream", set={"metadata": {"project": "kiln"}})
     assert "key_characters" in (await caller.refused("remember", text="aisle", externalKey=key + "k"))["message"]
+
+
+@pytest.mark.slow
+async def test_stored_key_may_be_longer_than_the_limit(open_server):
+    """`name_characters` doesn't raise the limit for new keys."""
+    key = "k" * 1_200
+    async with open_server(limits={"key_characters": 1_200}) as caller:
+        (memory,) = (await caller.do("remember", text="aisle", externalKey=key))["ids"]
+        await caller.do("putDocument", key=key, title="Seats", text="Aisle seats are wider.")
+
+    async with open_server(limits={"name_characters": 2_000}) as caller:
+        assert await refusal_code(caller, "remember", text="aisle", externalKey=key + "k") == "LIMIT_EXCEEDED"
+        assert await refusal_code(caller, "putDocument", key=key + "k", title="A", text="B") == "LIMIT_EXCEEDED"
+
+        await caller.do("correctItem", key=key, kind="Memory", set={"text": "window"})
+        assert (await caller.ask("{ memories { nodes { text } } }"))["memories"]["nodes"].count({"text": "window"}) == 1
+        await caller.do("erase", selection={"ids": [memory]})
+
+        await caller.do("putDocument", key=key, title="Seats", text="Window seats are wider.")
+        await caller.do("removeDocument", key=key)

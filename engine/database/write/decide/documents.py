@@ -73,7 +73,7 @@ def put_document(view: DecisionView, command: PutDocument, principal: Principal,
     if command.keeps_version:
         return _set_always(view, command, principal)
 
-    _check_command(view, command)
+    _check_command(view, command, principal)
     staged, stream = StagedView(view), _find_stream(view, command, principal)
     stored = _read_sections(view, stream) if stream else []
     forgotten_texts = set() if stream else _read_forgotten_texts(view, command, principal)
@@ -153,9 +153,10 @@ def _read_forgotten_texts(view: DecisionView, command: PutDocument, principal: P
     }
 
 
-def _check_command(view: DecisionView, command: PutDocument) -> None:
+def _check_command(view: DecisionView, command: PutDocument, principal: Principal) -> None:
     validator = Validator(view.catalog, view.limits)
-    validator.check_key(command.key, "key")
+    if not _list_streams(view, command, principal):
+        validator.check_key(command.key, "key")
     validator.check_name(command.title, "title")
     validator.check_limit("document_sections", len(command.sections), "sections")
     if not command.sections:
@@ -184,7 +185,8 @@ def _list_streams(view: DecisionView, command: DocumentCommand, principal: Princ
     """Return the streams that have or had a document's key. The organization's count, whoever has put them."""
     owner = find_owner(command.owner, principal, "owner")
     validator = Validator(view.catalog, view.limits)
-    validator.check_key(command.key, "key")
+    # A stored key may be longer than a new one.
+    validator.check_name(command.key, "key", "text_characters")
     validator.raise_problems()
     is_shared = command.domain == "organization" and command.owner is None
     return [
@@ -249,7 +251,7 @@ def _match_sections(
 
 
 def _read_clean_headings(metadata: Mapping[str, Value]) -> tuple[str, ...]:
-    """Earlier releases stored escapes and anchors in headings. A section that was forgotten then must still match."""
+    """Stored headings may have escapes and anchors. A forgotten section with such headings must still match."""
     return tuple(map(clean_heading, read_headings(metadata)))
 
 

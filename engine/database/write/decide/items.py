@@ -145,6 +145,9 @@ def _create_item(view: DecisionView, command: NewItem, principal: Principal) -> 
     )
     properties = {key: value for key, value in properties.items() if value is not None}
     text = kind.text if kind else ""
+    # Only a new item's key is checked: it can't change, and may be stored from when the limit was higher.
+    if isinstance(key := properties.get("external_key"), str):
+        validator.check_key(key, "external_key")
     _check_values(validator, name, text, properties)
     if name == RULE_KIND:
         check_rule(validator, properties, owner, principal)
@@ -244,8 +247,6 @@ def _property_fields(command: type[NewItem]) -> Sequence[str]:
 
 def _check_values(validator: Validator, kind: str, text: str, properties: Mapping[str, Value]) -> None:
     """Check the rules that every version of an item must satisfy, beside the types of its properties."""
-    if isinstance(key := properties.get("external_key"), str):
-        validator.check_key(key, "external_key")
     if kind != PLAIN_KIND:
         _check_known_properties(validator, kind, text, properties)
     validator.check_size(properties, "properties")

@@ -77,9 +77,8 @@ class Validator:
             self.check_text(reason, "reason")
 
     def check_key(self, key: str | None, place: str) -> None:
-        """Check an external key. Release 0.1.0 limited keys like names, so a higher limit for these still applies."""
-        is_longer = self.limits.key_characters >= self.limits.name_characters
-        self.check_name(key, place, "key_characters" if is_longer else "name_characters")
+        """Check an external key."""
+        self.check_name(key, place, "key_characters")
 
     def check_name(self, name: str | None, place: str, limit: str = "name_characters") -> None:
         """Check a short text of one line: a name, key, role or label."""
@@ -206,7 +205,7 @@ class Validator:
         """Raise `RefusedError` unless the operator lets the principal write plain nodes."""
         if not self.limits.allows_plain_nodes(is_admin=principal.admin):
             message = f"you may not write plain nodes (`limits.plain_nodes` is `{self.limits.plain_nodes}`)"
-            raise RefusedError(forbidden("FORBIDDEN", message, "", "use a declared kind, or ask the operator"))
+            raise RefusedError(forbidden("FORBIDDEN", message, "", "use a built-in kind, or ask the operator"))
 
     def check_embedding(self, embedding: Embedding | None, text: str, place: str) -> Vector | None:
         """Return the vector to record: float32, finite, not zero."""
