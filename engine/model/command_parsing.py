@@ -8,7 +8,6 @@ from pydantic import ValidationError
 
 from engine.model.catalog_commands import (
     ConfigureTenant,
-    DeclareKind,
     DeclareLabel,
     DeclarePredicate,
     DeclareProperty,
@@ -55,7 +54,7 @@ COMMANDS: Mapping[str, type[Command]] = {
     for command in (
         OpenStream, RecordEvents, Remember, RememberFact, DeriveInsight, SetGoal, AddTask, NameEntity, Propose, AddItem,
         ReviseItem, SupersedeItem, RetireItem, AcceptProposal, RejectProposal, EraseItem, Relate, ReviseRelation,
-        RetireRelation, DeclareKind, DeclareRelationKind, DeclareProperty, DeclareLabel, DeclarePredicate, SetCatalog,
+        RetireRelation, DeclareRelationKind, DeclareProperty, DeclareLabel, DeclarePredicate, SetCatalog,
         ConfigureTenant,
         FoldState, Undo, RecordAnswer, RateAnswer, CreateGrant, RevokeGrant, AcceptGrant, BlockSharer, UnblockSharer,
     )

@@ -30,10 +30,8 @@ from memql.types.plain_nodes import PLAIN_KIND, PlainNames, join_texts
 
 NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]{0,62}\Z")
 """Any valid name. An open catalog accepts them without a declaration."""
-KIND_NAME = re.compile(r"[A-Z][A-Za-z0-9]{0,62}\Z")
 RELATION_NAME = re.compile(r"[A-Z][A-Z0-9_]{0,62}\Z")
 PROPERTY_NAME = re.compile(r"[a-z_][A-Za-z0-9_]{0,62}\Z")
-PREFIX = re.compile(r"[a-z]{2,12}\Z")
 
 
 @dataclass(frozen=True, slots=True)
@@ -162,7 +160,7 @@ class Catalog:
 
     def with_types(self, typedefs: str, types: TypeConstraints) -> Catalog:
         """Return a catalog with these types. One with the label of calls takes the place of the built-in kind for
-        good, since its nodes outlast it. Earlier releases allowed that label."""
+        good, since its nodes outlast it. Stored types may have that label."""
         kinds = self.kinds
         if CALL_KIND in types.by_label and not self.is_own_kind(CALL_KIND):
             kinds = MappingProxyType({name: kind for name, kind in kinds.items() if name != CALL_KIND})

@@ -5,6 +5,7 @@ import pytest
 from memql.client import InvalidInputError
 from tests.harness.clients.tool_turns import to_call, to_result, to_turn
 from tests.harness.partitions import open_tenant
+from tests.harness.stored_kinds import DeclareKind, open_with_kinds
 
 pytestmark = pytest.mark.slow
 
@@ -96,11 +97,16 @@ def test_writes_have_the_versions_before_and_after(memql_db):
     ]
 
 
-def test_tenant_may_have_its_own_kind_or_type_of_that_name(memql_db):
-    """As it could before there were calls."""
-    memql_db.graphql("""mutation { declareKind(input: {name: "AgentCall", prefix: "phone",
-        properties: [{name: "tool", type: INTEGER}]}) { __typename } }""")
-    ann = memql_db.user("ann")
+@pytest.fixture
+def phone_db(memql_server):
+    kind = DeclareKind(name="AgentCall", prefix="phone", properties={"tool": "integer"})
+    with open_with_kinds(memql_server, kind) as db:
+        yield db
+
+
+def test_tenant_may_have_its_own_kind_of_that_name(phone_db):
+    """Its journal may have declared one."""
+    ann = phone_db.user("ann")
     ann.add(["Ring me.", to_call("ring", {}), to_result("ok")])
     ann.execute("MATCH (e:Event {role: 'user'}) REMEMBER (:AgentCall {tool: 3}) FROM e")
 

@@ -12,8 +12,8 @@ from tests.console.layout import find_layout_faults
 from tests.harness.accessibility import find_violations
 from tests.harness.embedding_api import WIDTH, serve_api
 from tests.harness.servers.server_process import ServerProcess
+from tests.harness.stored_kinds import DeclareKind, store_tenant
 
-NUMBER = '{name: "number", type: INTEGER}'
 RECORD_LABELS = """
     window.labels = [];
     const { clearRect, fillText } = CanvasRenderingContext2D.prototype;
@@ -194,10 +194,12 @@ def test_tenant_without_entities_opens_on_its_own_graph(
     mutations = []
     if tenant == "harbour-kinds":
         properties = {"Boat": "boatName", "Quay": "name", "Buoy": "colour"}
-        mutations = [
-            f'declareKind(input: {{name: "{kind}", properties: [{{name: "{name}", type: STRING}}, {NUMBER}]}})'
+        kinds = [
+            DeclareKind(name=kind, properties={name: "string", "number": "integer"})
             for kind, name in properties.items()
-        ] + ['declareRelationKind(input: {name: "MOORS_AT"})']
+        ]
+        store_tenant(example_server.data, tenant, *kinds)
+        mutations = ['declareRelationKind(input: {name: "MOORS_AT"})']
     statement = (
         f"CREATE (:Boat {{{key}: 1, boatName: 'Petrel'}})-[:MOORS_AT]->(:Quay {{name: 'North'}}), "
         f"(:Buoy {{colour: 'red', {key}: 7}})"

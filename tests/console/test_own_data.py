@@ -12,13 +12,14 @@ from tests.console.api import execute
 from tests.console.layout import confirm, find_layout_faults
 from tests.harness.accessibility import find_violations
 from tests.harness.servers.server_process import ServerProcess
+from tests.harness.stored_kinds import DeclareKind, store_tenant
 
-KINDS = """mutation {
-    a: declareKind(input: {name: "Product", prefix: "prd", properties: [
-        {name: "name", type: STRING}, {name: "stock", type: INTEGER}]}) { __typename }
-    b: declareKind(input: {name: "Order", prefix: "ord", properties: [
-        {name: "status", type: STRING}, {name: "number", type: INTEGER}]}) { __typename }
-    c: declareRelationKind(input: {name: "HAS_LINE", properties: [
+KINDS = (
+    DeclareKind(name="Product", prefix="prd", properties={"name": "string", "stock": "integer"}),
+    DeclareKind(name="Order", prefix="ord", properties={"status": "string", "number": "integer"}),
+)
+RELATION_KIND = """mutation {
+    declareRelationKind(input: {name: "HAS_LINE", properties: [
         {name: "quantity", type: INTEGER}, {name: "price", type: FLOAT}]}) { __typename }
 }"""
 TYPES = """
@@ -34,10 +35,12 @@ SHOP = """CREATE (:Order {status: 'shipped', number: 10248})-[:HAS_LINE {quantit
 
 
 def open_shop(server: ServerProcess, tenant: str) -> Database:
+    if tenant == "shop-kinds":
+        store_tenant(server.data, tenant, *KINDS)
     execute(server, f'mutation {{ createTenant(input: {{name: "{tenant}"}}) {{ __typename }} }}')
     db = memql.connect(server.url, tenant=tenant)
     if tenant == "shop-kinds":
-        execute(server, KINDS, tenant=tenant)
+        execute(server, RELATION_KIND, tenant=tenant)
     elif tenant == "shop-types":
         db.apply_typedefs(TYPES)
     db.execute(SHOP)

@@ -234,7 +234,7 @@ WITHOUT_NODES = {
         /v3/memories/search/ /v2/memories/search/ /search /v3/memories/ /v2/memories/""",
     "They erase a whole user, which test_film_shop.py tries": "/api/erase /v2/entities/user/{user_id}/",
     "They administer": """
-        declareKind declareRelationKind declareProperty declareLabel declarePredicate setCatalog configureTenant
+        declareRelationKind declareProperty declareLabel declarePredicate setCatalog configureTenant
         applyTypedefs changeTeam createKey rotateKey revokeKey createAccount inviteAccount resetAccount updateAccount
         deleteAccount createWebhook deleteWebhook createTenant deleteTenant restoreTenant recoverTenant rebuildStores
         updateInsights applyRetentionRules consolidate changeClusterNode moveTenant""",

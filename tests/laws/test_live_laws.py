@@ -35,6 +35,7 @@ from memql.invalidation.matching import Change, Footprint, is_affected, resolve_
 from memql.types.graph_values import EmptyGraph
 from memql.types.values import instant, micros
 from tests.harness.example_counts import count_examples
+from tests.harness.stored_kinds import write_any
 from tests.harness.waiting import MAX_SECONDS
 from tests.harness.worlds.live_tenant import DAY, Client, ManualClock, open_tenant, run_at_cursor
 from tests.harness.worlds.queries import Question, QuestionGenerator
@@ -140,7 +141,7 @@ def open_random_tenant(rng: random.Random) -> Iterator[RandomWriter]:
         open_tenant(Path(folder) / "t", clock=ManualClock(micros(datetime.now(UTC)))) as tenant,
     ):
         for command in _declarations():
-            assert isinstance(tenant.write_sync(command, PRINCIPALS[-1]), Receipt)
+            assert isinstance(write_any(tenant, command, PRINCIPALS[-1]), Receipt)
         writer = RandomWriter(tenant, rng, [], [])
         for _ in range(rng.randrange(12)):
             writer.write_command()
@@ -280,7 +281,7 @@ async def run_scenario(rng: random.Random) -> None:
             tenant = stack.enter_context(open_tenant(path, clock=clock))
             writer = RandomWriter(tenant, rng, [], [])
             for command in _declarations():
-                tenant.write_sync(command, PRINCIPALS[-1])
+                write_any(tenant, command, PRINCIPALS[-1])
             for _ in range(rng.randrange(10)):
                 writer.write_command()
             clients = create_clients(rng, writer)

@@ -21,6 +21,7 @@ from engine.model.record_format import Receipt, Record, decode_record
 from tests.harness.example_counts import count_examples
 from tests.harness.journal_copies import export, open_copy
 from tests.harness.ledger import Ledger, SteppingClock
+from tests.harness.stored_kinds import write_requests
 from tests.harness.worlds.commands import ADMIN, STEPS, CommandGenerator, Step
 
 TABLES = (
@@ -55,7 +56,7 @@ def write_groups(ledger: Ledger, steps: list[Step], group_length: int) -> Iterat
     for start in range(0, len(steps), group_length):
         commands = [world.create_command(step) for step in steps[start : start + group_length]]
         requests = [CommandRequest(*command, f"k{start + n}" if n % 2 else None) for n, command in enumerate(commands)]
-        for (command, _), result in zip(commands, ledger.committer.write_batch(requests), strict=True):
+        for (command, _), result in zip(commands, write_requests(ledger.committer, requests), strict=True):
             if isinstance(result, Receipt):
                 world.add_ids(command, result.ids)
         yield ledger.journal.position

@@ -18,11 +18,12 @@ from engine.database.query.queries import QueryResult
 from engine.database.search.search import SearchSession, question_signals
 from engine.database.search.signals import SIGNAL_NAMES
 from engine.limits import Limits
-from engine.model.catalog_commands import DeclareKind, DeclareProperty, PropertyInput
+from engine.model.catalog_commands import DeclareProperty
 from engine.model.commands import AddItem, DeriveInsight, EraseItem, NameEntity, Remember, ReviseItem
 from memql.errors import Refusal
 from memql.explain.plan_tree import walk_nodes
 from memql.types.values import iso
+from tests.harness.stored_kinds import DeclareKind, store_kind
 from tests.harness.worlds.search_tenant import (
     ADA,
     Scores,
@@ -360,8 +361,7 @@ def test_property_text_index_follows_writes(tmp_path: Path) -> None:
 def test_property_text_scores_equal_those_of_the_text_index(tmp_path: Path) -> None:
     """For two properties with the same text, if all items are visible."""
     world = SearchWorld(tmp_path / "t", memories=0, hidden_items=False)
-    world.write(DeclareKind(name="Leaf", text="front", properties=tuple(
-        PropertyInput(name=name, type="string") for name in ("front", "back"))))  # fmt: skip
+    store_kind(world.tenant, DeclareKind(name="Leaf", text="front", properties={"front": "string", "back": "string"}))
     for id_ in world.entities:
         world.write(EraseItem(id=id_))
     rng = random.Random(3)
@@ -379,8 +379,8 @@ def test_property_text_scores_equal_those_of_the_text_index(tmp_path: Path) -> N
 def test_words_of_searched_properties_are_limited(tmp_path: Path) -> None:
     """The least recently used property is evicted. Only a property that is too large by itself is refused."""
     world = SearchWorld(tmp_path / "t", memories=0, hidden_items=False)
-    world.write(DeclareKind(name="Leaf", text="front", properties=tuple(
-        PropertyInput(name=name, type="string") for name in ("front", "back", "edge"))))  # fmt: skip
+    properties = dict.fromkeys(("front", "back", "edge"), "string")
+    store_kind(world.tenant, DeclareKind(name="Leaf", text="front", properties=properties))
     world.write(AddItem(kind="Leaf", properties={"front": "x", "back": "green tea", "edge": "black tea"}))
     index = world.tenant.property_text_index = PropertyTextIndex(Limits(named_words=3))
     query = "SEARCH x:Leaf MATCHES 'tea' ON {} RETURN x.front"
@@ -488,15 +488,9 @@ def test_search_of_declared_kinds_and_labels(tmp_path: Path) -> None:
     """In the text property of a kind, in other properties, by embedding, by label, without a label, and in all
     kinds."""
     world = SearchWorld(tmp_path / "t", memories=5)
-    world.write(
-        DeclareKind(
-            name="Recipe", text="body",
-            properties=(PropertyInput(name="body", type="string"), PropertyInput(name="title", type="string"),
-                        PropertyInput(name="steps", type="string[]"), PropertyInput(name="extra", type="any"),
-                        PropertyInput(name="minutes", type="integer")),
-        )
-    )  # fmt: skip
-    world.write(DeclareKind(name="Note", properties=(PropertyInput(name="remark", type="string"),)))
+    properties = {"body": "string", "title": "string", "steps": "string[]", "extra": "any", "minutes": "integer"}
+    store_kind(world.tenant, DeclareKind(name="Recipe", text="body", properties=properties))
+    store_kind(world.tenant, DeclareKind(name="Note", properties={"remark": "string"}))
     soup = {"body": "boil the leeks", "title": "Soup", "steps": ["wash", "chop"], "extra": "served cold", "minutes": 20}
     world.write(AddItem(kind="Recipe", properties=soup, labels=("Pinned",)))
     world.write(AddItem(kind="Recipe", properties={"body": "stir the tea", "title": "Cold tea", "extra": 7}))

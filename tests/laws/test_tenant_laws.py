@@ -28,6 +28,7 @@ from memql.errors import Refusal
 from tests.harness.files import find_in_files
 from tests.harness.ledger import SteppingClock
 from tests.harness.other_engine import ENGINE, run_tests_with_ladybug
+from tests.harness.stored_kinds import write_any
 from tests.harness.waiting import MAX_SECONDS
 from tests.harness.worlds.commands import ADMIN, PEOPLE, STEPS, CommandGenerator, Step
 from tests.harness.worlds.law_tenant import (
@@ -204,16 +205,16 @@ def test_repeated_command_is_applied_once(steps: list[Step], interval: int) -> N
         accepted_commands = []
         for number, step in enumerate(steps):
             command, principal = world.create_command(step)
-            receipt = tenant.write_sync(command, principal, str(number))
+            receipt = write_any(tenant, command, principal, str(number))
             if isinstance(receipt, Receipt):
                 world.add_ids(command, receipt.ids)
                 accepted_commands.append((command, principal, str(number), receipt))
                 if number % (interval + 1) == 0:
-                    assert tenant.write_sync(command, principal, str(number)) == receipt
+                    assert write_any(tenant, command, principal, str(number)) == receipt
         contents = read_stores(tenant)
         position = tenant.position
         for command, principal, key, receipt in accepted_commands:
-            second_receipt = tenant.write_sync(command, principal, key)
+            second_receipt = write_any(tenant, command, principal, key)
             assert second_receipt == receipt
             assert isinstance(second_receipt, Receipt)
             assert second_receipt.repeated

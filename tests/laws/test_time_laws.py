@@ -32,6 +32,7 @@ from memql.types.values import instant, iso
 from tests.harness.example_counts import count_examples
 from tests.harness.oracle.oracle import History
 from tests.harness.oracle.valid_time import existence_start
+from tests.harness.stored_kinds import write_any
 from tests.harness.waiting import MAX_SECONDS
 from tests.harness.worlds.commands import ADMIN, EPOCH, PEOPLE, STEPS, CommandGenerator, Step
 
@@ -76,7 +77,7 @@ def open_world(steps: Sequence[Step], *, with_erasures: bool = False) -> Iterato
             generator, times = CommandGenerator(with_erasures=with_erasures), [tenant.clock.now()]
             for step in steps:
                 command, principal = generator.create_command(step)
-                receipt = tenant.write_sync(command, principal)
+                receipt = write_any(tenant, command, principal)
                 if isinstance(receipt, Receipt):
                     generator.add_ids(command, receipt.ids)
                     times.append(tenant.clock.now())
@@ -186,7 +187,7 @@ def test_results_as_of_a_past_time_do_not_change(steps: list[Step], principal_in
         generator.items = [item.id for item in first_versions(world.tenant)]
         for step in steps[earlier_step_count:] * 2:
             command, writer = generator.create_command(step)
-            receipt = world.tenant.write_sync(command, writer)
+            receipt = write_any(world.tenant, command, writer)
             if isinstance(receipt, Receipt):
                 generator.add_ids(command, receipt.ids)
         for text, params in params_by_query.items():

@@ -9,7 +9,7 @@ process of the server, which has no tenant and passes the connections on.
 import asyncio
 import os
 import socket
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator, Callable, Mapping
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import replace
 from functools import partial
@@ -48,6 +48,7 @@ from server.typedefs.prompts import read_prompt_rules
 from tests.harness.rule_extractor import commands_use_rules
 from tests.harness.servers.process_pair import run_process_pair
 from tests.harness.servers.replica_pair import STALENESS, run_replica_pair
+from tests.harness.stored_kinds import DeclareKind, store_kind_in
 from tests.harness.waiting import MAX_SECONDS
 
 __all__ = ["commands_use_rules"]
@@ -178,6 +179,11 @@ class Caller:
         receipt: dict[str, Any] = (await self.ask(document, None, input=input_))["answer"]
         assert "ids" in receipt, receipt
         return receipt
+
+    async def store_kind(self, name: str, properties: Mapping[str, str], **fields: str) -> None:
+        """Give the default tenant a declared kind. `fields` are the others of `DeclareKind`."""
+        await self.ask("{ position }")  # Of several processes, one then has the tenant.
+        await store_kind_in(self.tenants, "default", DeclareKind(name=name, properties=properties, **fields))
 
     async def refused(self, mutation: str, /, **input_: Any) -> dict[str, Any]:
         """Run a mutation that must be refused, and return its error."""

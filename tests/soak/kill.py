@@ -28,7 +28,7 @@ from engine.database.journal.recovery import verify_journal
 from engine.database.read.read_options import ReadOptions
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.catalog_commands import DeclareKind, PropertyInput
+from engine.model.catalog_commands import DeclareRelationKind, PropertyInput
 from engine.model.command_parsing import COMMANDS, parse_command
 from engine.model.commands import (
     Command,
@@ -112,9 +112,8 @@ def generate_commands(writer: int, rng: random.Random) -> Generator[Command, Seq
         elif draw < 0.98:
             command = EraseItem(id=target)
         else:
-            name = f"Kind{writer}x{number}"
-            prefix = "".join(rng.choices("abcdefghijklmnop", k=10))
-            command = DeclareKind(name=name, prefix=prefix, properties=(PropertyInput(name="n", type="integer"),))
+            properties = (PropertyInput(name="n", type="integer"),)
+            command = DeclareRelationKind(name=f"KIND{writer}_{number}", properties=properties)
         ids = yield command
         known_ids = [*known_ids, *ids][-40:]
 

@@ -21,11 +21,11 @@ from engine.database.journal.journal import JOURNAL_READ_ERRORS, MAX_FILE_VERSIO
 from engine.database.journal.recovery import JournalDamage, accept_loss, open_journal, rebuild_index, verify_journal
 from engine.database.journal.salvage import JOURNAL_FILE
 from engine.limits import Limits
-from engine.model.catalog_commands import DeclareKind, PropertyInput
 from engine.model.commands import AddTask, EventInput, FoldState, Link, RecordEvents, Remember, ReviseItem, StateInput
 from engine.model.events import LossAccepted
 from engine.model.record_format import Record, decode_record
 from tests.harness.ledger import Ledger, SteppingClock
+from tests.harness.stored_kinds import DeclareKind, store_kind
 
 TRY_ALL_OFFSETS = os.environ.get("MEMQL_EVERY_BYTE") == "1"
 SAMPLE_SIZE = 60
@@ -40,7 +40,7 @@ def write_samples(ledger: Ledger) -> None:
         link = Link(kind="DERIVED_FROM", target=receipt.ids[0], weight=n / 7)
         memory = ledger.write(Remember(text=f"memory {n}", links=(link,), external_key=f"m{n}"), key=f"memory {n}")
         ledger.write(ReviseItem(id=memory.ids[0], set={"text": f"memory {n}, again"}))
-    ledger.write(DeclareKind(name="Paper", properties=(PropertyInput(name="year", type="integer"),)), key="kind")
+    store_kind(ledger, DeclareKind(name="Paper", properties={"year": "integer"}), key="kind")
     ledger.write(FoldState(items=(StateInput(id=memory.ids[0], set={"rank": 0.5}, add={"access_count": 3}),)))
     ledger.write(AddTask(title="the last one"), key="task")
 

@@ -117,8 +117,7 @@ TABLE: Mapping[Rule, str] = {
     AT_HOME: """
         accounts cluster keys me receiptKey retentionTemplates teams tenants tools typeSummary
         memqlCheck memqlComplete memqlDescribe memqlExplain memqlFormat memqlWord
-        changeTeam configureTenant declareKind declareLabel declarePredicate declareProperty declareRelationKind
-        setCatalog
+        changeTeam configureTenant declareLabel declarePredicate declareProperty declareRelationKind setCatalog
         createAccount deleteAccount inviteAccount resetAccount updateAccount createKey revokeKey rotateKey
         createTenant deleteTenant moveTenant recoverTenant restoreTenant changeClusterNode clusterChanged""",
     Rule(_read_typedefs, "Runs at home. With `inferred`, it is refused."): "typedefs",

@@ -35,5 +35,5 @@ def create_mutation(name: str, input_type: Any, result: Any, resolve: Callable[.
         result = Annotated[Union[(result, *ERRORS.values())], union]
     return strawberry.field(
         resolver=resolve_or_refuse, name=name, description=entry.description, graphql_type=result | None,
-        directives=[Requires(scope=RequiredScope(entry.scope.value)), entry.cost], deprecation_reason=entry.deprecation,
+        directives=[Requires(scope=RequiredScope(entry.scope.value)), entry.cost],
     )  # fmt: skip

@@ -126,7 +126,6 @@ FIELD_DESCRIPTIONS: Mapping[str, str] = {
     "pinned": "Whether it is in every prompt of its owner. Default: as the memory that it replaces, or else the server "
     "decides by its words.",
     "predicate": "What is said about the subject, such as `lives_in`.",
-    "prefix": "Prefix of the IDs of this kind. Default: derived from the name.",
     "priority": "Priority: higher numbers come first.",
     "progress": "Progress, from 0 to 1.",
     "properties": "Values of declared properties that have no field of their own, as a JSON object.",

@@ -11,7 +11,6 @@ from typing import Any, NamedTuple
 from engine.model.catalog_commands import (
     ChangeTeam,
     ConfigureTenant,
-    DeclareKind,
     DeclareLabel,
     DeclarePredicate,
     DeclareProperty,
@@ -80,8 +79,6 @@ class MutationEntry:
     """Descriptions of the fields that need another one than `FIELD_DESCRIPTIONS` has."""
     scope: Scope = Scope.WRITE
     cost: Cost = field(default_factory=lambda: Cost(weight=10))
-    deprecation: str | None = None
-    """What to use instead, in a format of server/graphql/schema_compatibility.py."""
 
     @property
     def type_prefix(self) -> str:
@@ -323,16 +320,6 @@ MUTATIONS: Sequence[MutationEntry] = (
         cost=Cost(weight=100),
     ),
     MutationEntry("callTool", None, "Runs one of the `tools` that writes, for a model.", cost=Cost(weight=100)),
-    MutationEntry(
-        "declareKind", DeclareKind, "Declares a kind of item.",
-        input_fields={
-            "name": "Name of the kind: letters and digits, beginning with a capital letter.",
-            "properties": "The properties that items of this kind can have.",
-            "text": "Name of the property that full-text and semantic search use. Default: none.",
-        },
-        scope=Scope.ADMIN,
-        deprecation="It keeps working; use `applyTypedefs` to define types for your own data.",
-    ),
     MutationEntry(
         "declareRelationKind", DeclareRelationKind, "Declares a kind of relation.",
         input_fields={

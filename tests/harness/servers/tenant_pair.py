@@ -19,6 +19,7 @@ import httpx
 
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
+from tests.harness.stored_kinds import DeclareKind, store_kind_in
 from tests.harness.waiting import MAX_SECONDS
 
 PRIVATE_TENANT, PUBLIC_TENANT = "with", "without"
@@ -59,6 +60,9 @@ def given(*ids: str) -> Sequence[Mapping[str, str]]:
 
 
 PRIVATE_SOURCE = derived_from("%private-said")
+
+STORE_KIND = "store a kind"
+"""Stands for the mutation of a step that has none."""
 
 HISTORY: Sequence[Step] = (
     ("bob", "private-said", "recordEvents",
@@ -109,8 +113,7 @@ HISTORY: Sequence[Step] = (
     ("alice", "goal", "rememberGoal", {"title": "drink less tea", "status": "ACTIVE"}),
     ("alice", "task", "rememberTask", {"title": "buy a smaller cup", "partOf": {"id": "%goal"}}),
     ("bob", "private-task", "rememberTask", {"title": "buy the largest cup", "partOf": {"id": "%private-goal"}}),
-    ("admin", "kind", "declareKind",
-     {"name": "Paper", "text": "title", "properties": [{"name": "title", "type": "STRING"}]}),
+    ("admin", "kind", STORE_KIND, {"name": "Paper", "text": "title", "properties": {"title": "string"}}),
     ("bob", "private-paper", "rememberItem", {"kind": "Paper", "properties": {"title": "on hiding tea"}}),
     ("bob", "paper", "rememberItem",
      {"kind": "Paper", "domain": "ORGANIZATION", "properties": {"title": "on serving tea"}, "labels": ["Paper"]}),
@@ -243,6 +246,9 @@ class TenantClient:
         """Run one step. In the tenant without private items, private steps are skipped and links to private items are
         left out."""
         caller, name, mutation, input_ = step
+        if mutation == STORE_KIND:
+            self.positions[name] = (await store_kind_in(self.tenants, self.tenant, DeclareKind(**input_))).position
+            return
         if self.tenant == PUBLIC_TENANT:
             if name.startswith(PRIVATE_PREFIX):
                 return

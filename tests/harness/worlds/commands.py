@@ -8,7 +8,7 @@ from datetime import UTC, datetime, timedelta
 
 from hypothesis import strategies as st
 
-from engine.model.catalog_commands import DeclareKind, DeclareProperty, DeclareRelationKind, PropertyInput
+from engine.model.catalog_commands import DeclareProperty, DeclareRelationKind
 from engine.model.commands import (
     AddItem,
     AddTask,
@@ -35,6 +35,7 @@ from engine.model.commands import (
 )
 from engine.model.principal import Principal
 from engine.model.references import Domain
+from tests.harness.stored_kinds import DeclareKind
 
 WORDS = ("tea", "coffee", "river", "stone", "paper", "lamp", "winter", "garden")
 PEOPLE = (Principal("usr_ada"), Principal("usr_bo"), Principal("agt_c", owners=frozenset({"usr_bo"})))
@@ -63,6 +64,7 @@ class CommandGenerator:
         self._with_erasures = with_erasures
 
     def create_command(self, step: Step) -> tuple[Command, Principal]:
+        """Write the command with `write_any`, since it may declare a kind."""
         choice, principal_index, a, b = step
         principal = PEOPLE[principal_index]
         return self._create_command(choice, a, b), principal
@@ -136,8 +138,7 @@ class CommandGenerator:
             return DeclareRelationKind(name="CITES")
         if choice < 99:
             return AddItem(kind="Paper", properties={"title": text, "year": b})
-        properties = (PropertyInput(name="title", type="string"), PropertyInput(name="year", type="integer"))
-        return DeclareKind(name="Paper", text="title", properties=properties)
+        return DeclareKind(name="Paper", text="title", properties={"title": "string", "year": "integer"})
 
     def _create_statement(self, text: str, a: int, b: int, item: str, other_item: str) -> Curate:
         """Create a write statement with several steps that refer to each other."""

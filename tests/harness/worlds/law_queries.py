@@ -24,6 +24,7 @@ from memql.errors import Refusal
 from memql.optimizer.rules import OPTIMIZER_RULES, Rule
 from tests.harness.example_counts import count_examples
 from tests.harness.oracle.comparison import compile_question
+from tests.harness.stored_kinds import write_any
 from tests.harness.worlds.commands import ADMIN, PEOPLE, CommandGenerator, Step
 
 laws = settings(
@@ -44,7 +45,7 @@ def open_world(steps: Sequence[Step]) -> Iterator[Tenant]:
             generator = CommandGenerator(with_erasures=False)
             for step in steps:
                 command, principal = generator.create_command(step)
-                receipt = tenant.write_sync(command, principal)
+                receipt = write_any(tenant, command, principal)
                 if isinstance(receipt, Receipt):
                     generator.add_ids(command, receipt.ids)
             yield tenant

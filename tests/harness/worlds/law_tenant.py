@@ -26,6 +26,7 @@ from tests.harness.example_counts import count_examples
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.other_engine import ENGINE
 from tests.harness.store_searches import search_text, search_vector
+from tests.harness.stored_kinds import write_any
 from tests.harness.waiting import MAX_SECONDS
 from tests.harness.worlds.commands import WORDS, CommandGenerator, Step
 
@@ -53,7 +54,7 @@ def open_tenant(directory: Path | None = None, *, consolidate: bool = False) -> 
 
 def write_step(tenant: Tenant, world: CommandGenerator, step: Step, key: str | None = None) -> Receipt | Refusal:
     command, principal = world.create_command(step)
-    result = tenant.write_sync(command, principal, key)
+    result = write_any(tenant, command, principal, key)
     if isinstance(result, Receipt):
         world.add_ids(command, result.ids)
     return result

@@ -11,7 +11,7 @@ from typing import Any
 from engine.environment import Environment
 from engine.graph_engines import GraphEngine
 from engine.limits import Limits
-from engine.model.catalog_commands import DeclareKind, DeclareLabel, DeclareRelationKind, PropertyInput
+from engine.model.catalog_commands import DeclareLabel, DeclareRelationKind, PropertyInput
 from engine.model.commands import (
     AddItem,
     Command,
@@ -29,6 +29,7 @@ from engine.model.record_format import Receipt
 from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from tests.harness.other_engine import ENGINE
+from tests.harness.stored_kinds import DeclareKind, write_any
 from tests.harness.worlds.commands import ADMIN, DOMAINS, PEOPLE
 
 KINDS = ("Thing", "Other", "Memory")
@@ -71,7 +72,7 @@ def open_tenant(directory: Path, engine: GraphEngine = ENGINE) -> Iterator[Tenan
 def fill(tenant: Tenant, rng: random.Random, size: int = 7, *, with_erasures: bool = True) -> None:
     """Declare the kinds, and write up to `size` random items with relations and changes."""
     for command in _declarations():
-        assert isinstance(tenant.write_sync(command, ADMIN), Receipt)
+        assert isinstance(write_any(tenant, command, ADMIN), Receipt)
     grow(tenant, rng, size, with_erasures=with_erasures)
 
 
@@ -93,10 +94,10 @@ def grow(tenant: Tenant, rng: random.Random, size: int = 7, *, with_erasures: bo
 
 
 def _declarations() -> list[Command]:
-    properties = tuple(PropertyInput(name=name, type=type_name) for name, type_name in PROPERTIES.items())
+    first_properties = dict(list(PROPERTIES.items())[:4])
     link_properties = tuple(PropertyInput(name=name, type=PROPERTIES[name]) for name in ("n", "s", "d"))
     return [
-        DeclareKind(name="Thing", properties=properties), DeclareKind(name="Other", properties=properties[:4]),
+        DeclareKind(name="Thing", properties=PROPERTIES), DeclareKind(name="Other", properties=first_properties),
         DeclareRelationKind(name="LINKS", properties=link_properties), *(DeclareLabel(label=label) for label in LABELS),
     ]  # fmt: skip
 

@@ -161,7 +161,6 @@ MUTATIONS: Mapping[str, Inputs] = {
             ],
         )
     ],
-    "declareKind": [{"name": "Secret"}],
     "declareRelationKind": [{"name": "HIDES"}],
     "declareProperty": [{"kind": "Memory", "name": "hidden", "type": "STRING"}],
     "changeTeam": [{"team": "cooks", "add": ["carol"]}],

@@ -21,7 +21,6 @@ from typer.testing import CliRunner, Result
 
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.catalog_commands import DeclareKind, PropertyInput
 from engine.model.commands import NameEntity, Remember
 from engine.model.principal import Principal
 from engine.model.record_format import Receipt
@@ -32,6 +31,7 @@ from server.cli.main import app
 from server.cli.shell.history import MAX_ENTRIES, BoundedHistory
 from server.cli.shell.script import StatementSplitter, split_statements
 from tests.harness.servers.forked_process import shared_fork_server
+from tests.harness.stored_kinds import DeclareKind, write_any
 from tests.harness.waiting import MAX_SECONDS
 
 LOCAL = Principal("local", admin=True)
@@ -46,7 +46,7 @@ def data(tmp_path_factory: pytest.TempPathFactory) -> Path:
     `other`."""
     folder = tmp_path_factory.mktemp("shell") / "data"
     with closing(TenantRegistry(folder, Environment(SystemClock(), Limits()))) as tenants:
-        paper = DeclareKind(name="Paper", properties=(PropertyInput(name="pages", type="integer"),))
+        paper = DeclareKind(name="Paper", properties={"pages": "integer"})
         default_commands = [
             Remember(text="Ada drinks sencha"),
             Remember(text="Ben builds roofs"),
@@ -56,7 +56,7 @@ def data(tmp_path_factory: pytest.TempPathFactory) -> Path:
             with tenants.use(name) as tenant:
                 assert isinstance(tenant, Tenant)
                 for command in commands:
-                    assert isinstance(tenant.write_sync(command, LOCAL), Receipt)
+                    assert isinstance(write_any(tenant, command, LOCAL), Receipt)
     return folder
 
 

@@ -15,11 +15,7 @@ FLEET = """
     CREATE (:Boat {id: n, name: 'Ferry ' + toString(n), port: ['Oban', 'Wick'][n % 2], crew: n, flags: ['red'],
                    category: 'ferry', built: date('2020-01-01') + duration({days: n})})-[:MOORS_AT {berth: n}]->(q)
 """
-PROPERTIES = [
-    {"name": name, "type": type_} for name, type_ in (
-        ("name", "STRING"), ("category", "STRING"), ("crew", "INTEGER"), ("seen", "DATETIME"),
-    )
-]  # fmt: skip
+PROPERTIES = {"name": "string", "category": "string", "crew": "integer", "seen": "datetime"}
 COUNT = "query ($kinds: [String!], $where: ItemFilter) { items(kinds: $kinds, where: $where) { totalCount } }"
 
 
@@ -27,7 +23,7 @@ async def create_fleet(caller: Any, count: int = 4, *, declares: bool = True) ->
     """Create plain boats; with `declares`, also their kind and one more boat."""
     assert "rows" in await run_statement(caller, FLEET, count=count)
     if declares:
-        await caller.do("declareKind", name="Boat", text="name", properties=PROPERTIES)
+        await caller.store_kind("Boat", PROPERTIES, text="name")
         await caller.do("rememberItem", kind="Boat", properties={"name": "Ferry new", "category": "ferry", "crew": 2})
 
 
@@ -122,7 +118,7 @@ async def test_filter_takes_properties_of_plain_nodes(caller: Any, condition: An
 async def test_filter_knows_only_the_names_that_the_caller_sees(caller: Any) -> None:
     ada, bo = (caller.acting_as(Principal(name)) for name in ("usr_ada", "usr_bo"))
     await create_fleet(ada, declares=False)
-    await caller.do("declareKind", name="Boat", properties=PROPERTIES)
+    await caller.store_kind("Boat", PROPERTIES)
     assert (await count_items(ada, ["Boat"]), await count_items(bo, ["Boat"])) == (4, 0)
     for name in ("port", "prot"):
         errors = await bo.errors(COUNT, None, where={"properties": [{"name": name, "string": {"eq": "Oban"}}]})

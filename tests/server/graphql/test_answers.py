@@ -167,10 +167,9 @@ async def test_answers_are_private_like_their_sources(caller: Caller) -> None:
     assert (await bob.refused("rateAnswer", id=for_ann, feedback="WRONG"))["__typename"] == "NotFound"
 
 
-async def test_tenant_may_declare_a_kind_of_that_name(caller: Caller) -> None:
-    """As it could before there were answers."""
-    properties = [{"name": "activation", "type": "STRING"}]
-    await caller.do("declareKind", name="AgentAnswer", prefix="reply", properties=properties)
+async def test_tenant_may_have_a_kind_of_that_name(caller: Caller) -> None:
+    """Its journal may have declared one."""
+    await caller.store_kind("AgentAnswer", {"activation": "string"}, prefix="reply")
     await caller.do("declareRelationKind", name="CITED_WITH")
     (id_,) = (await caller.do("rememberItem", kind="AgentAnswer", properties={"activation": "manual"}))["ids"]
     assert (await caller.ask("query ($id: ID!) { item(id: $id) { __typename } }", id=id_))["item"] == {

@@ -300,9 +300,8 @@ async def test_grants_hold_after_a_restart(open_server: Callable[..., Any]) -> N
 
 
 async def test_own_kind_with_that_name_shares_nothing(admin: Caller, ann: Caller, bob: Caller) -> None:
-    """A tenant could declare it before there were grants."""
-    properties = [{"name": "recipient", "type": "STRING"}]
-    await admin.do("declareKind", name="AccessGrant", prefix="grant", properties=properties)
+    """A journal may have declared it."""
+    await admin.store_kind("AccessGrant", {"recipient": "string"}, prefix="grant")
     await remember(ann, "The boiler is loud.")
     await ann.do("rememberItem", kind="AccessGrant", properties={"recipient": "bob"})
     assert await texts(bob) == []

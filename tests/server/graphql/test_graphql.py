@@ -231,10 +231,21 @@ async def test_events_are_filtered_by_stream(caller: Any) -> None:
     assert "`tlak`" in error["message"]
 
 
+async def test_declaration_of_a_kind_is_refused_with_its_successor(caller: Any) -> None:
+    (error,) = await caller.errors('mutation { declareKind(input: {name: "Paper"}) { __typename } }')
+    assert error["message"].endswith("on type 'Mutation'. Define a type with `applyTypedefs` instead.")
+
+
+async def test_audit_log_names_a_stored_declaration_of_a_kind(caller: Any) -> None:
+    await caller.store_kind("Paper", {"title": "string"})
+    audit = (await caller.ask('{ audit(command: "declareKind") { nodes { command } } }'))["audit"]
+    assert audit["nodes"] == [{"command": "declareKind"}]
+
+
 async def test_every_command_has_its_mutation(caller: Any) -> None:
-    """From the declaration of a kind to the erasure of an item, which the payload of the erasure still has."""
+    """From the declaration of a property to the erasure of an item, which the payload of the erasure still has."""
     await caller.do("createStream", name="mine", domain="AGENT", metadata={"from": "a test"})
-    await caller.do("declareKind", name="Paper", text="title", properties=[{"name": "title", "type": "STRING"}])
+    await caller.store_kind("Paper", {"title": "string"}, text="title")
     await caller.do("declareProperty", kind="Paper", name="year", type="INTEGER")
     await caller.do("declareProperty", kind="Paper", name="seen", type="DATETIME")
     await caller.do("declareRelationKind", name="CITES", acyclic=True)

@@ -32,8 +32,8 @@ CATALOG = """
 
 
 async def declare_names(caller: Any) -> None:
-    properties = [{"name": "title", "type": "STRING", "description": "as printed"}]
-    await caller.do("declareKind", name="Paper", text="title", properties=properties)
+    await caller.store_kind("Paper", {}, text="title")
+    await caller.do("declareProperty", kind="Paper", name="title", type="STRING", description="as printed")
     await caller.do("declareRelationKind", name="CITES", description="names as a source")
     await caller.do("declareLabel", label="Draft")
 
@@ -90,7 +90,7 @@ async def test_catalog_has_built_in_and_declared_names(caller: Any) -> None:
     relations = {kind["name"]: kind for kind in catalog["relations"]}
     assert relations["CITES"]["description"] == "names as a source"
     assert relations["SUPERSEDES"]["acyclic"]
-    assert (catalog["labels"], catalog["open"], catalog["version"]) == (["Draft"], False, 3)
+    assert (catalog["labels"], catalog["open"], catalog["version"]) == (["Draft"], False, 4)
 
 
 async def test_catalog_has_the_names_of_plain_nodes(caller: Any) -> None:

@@ -165,9 +165,8 @@ async def test_relations_of_an_item_are_filtered_and_sorted(caller: Any) -> None
 
 async def test_declared_properties_can_be_filtered(caller: Any) -> None:
     """By the operators of their types; those of relations too."""
-    types = {"headline": "STRING", "year": "INTEGER", "open": "BOOLEAN", "topics": "STRING_LIST"}
-    properties = [{"name": name, "type": type_} for name, type_ in types.items()]
-    await caller.do("declareKind", name="Paper", text="headline", properties=properties)
+    properties = {"headline": "string", "year": "integer", "open": "boolean", "topics": "string[]"}
+    await caller.store_kind("Paper", properties, text="headline")
     await caller.do("declareRelationKind", name="CITES", properties=[{"name": "page", "type": "INTEGER"}])
     ids: list[str] = []
     for name, year, open_ in (("p1", 2019, True), ("p2", 2024, False)):

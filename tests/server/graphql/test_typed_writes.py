@@ -125,11 +125,7 @@ async def test_users_write_their_own_nodes_under_their_own_keys(api):
 async def test_declared_kinds_and_plain_nodes_are_one_type(caller):
     api = TypedApi(caller.http)
     await api.run("CREATE (:Boat {name: 'Tern', length: 7})")
-    await caller.do(
-        "declareKind",
-        name="Boat",
-        properties=[{"name": "name", "type": "STRING"}, {"name": "length", "type": "INTEGER"}],
-    )
+    await caller.store_kind("Boat", {"name": "string", "length": "integer"})
     await caller.do("declareRelationKind", name="TOWS")
     text = 'type Boat { name: String! @unique, length: Int, tows: Boat @relationship(type: "TOWS", direction: OUT) }'
     assert (

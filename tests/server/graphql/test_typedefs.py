@@ -148,7 +148,7 @@ async def test_inferred_file_fits_untidy_data(caller):
             (b:`Order line` {id: 2, `Größe (cm)`: 1.5, mixed: 2, tags: [], _old: true}),
             (c:Person), (d:People {sku: 'a'}), (a)-[:NEXT {weight: 2}]->(b),
             (a)-[:`made by`]->(c), (b)-[:`made by`]->(c), (c)-[:SAW]->(), (c)-[:SAW]->(d)""")
-    await caller.do("declareKind", name="Boat", properties=[{"name": "length", "type": "INTEGER"}])
+    await caller.store_kind("Boat", {"length": "integer"})
     text = (await api.ask(INFER, "/graphql"))["inferred"]
     await api.apply(text)
     assert '"SAW" is left out' in text

@@ -242,8 +242,7 @@ async def test_filter_reveals_no_hidden_items(caller: Any) -> None:
 async def test_declared_kinds_can_be_filtered(caller: Any) -> None:
     """`text` is the text property of the kind. A declared property may have the name of a built-in one and another
     type."""
-    properties = [{"name": name, "type": "STRING"} for name in ("headline", "importance", "tags")]
-    await caller.do("declareKind", name="Paper", text="headline", properties=properties)
+    await caller.store_kind("Paper", dict.fromkeys(("headline", "importance", "tags"), "string"), text="headline")
     await caller.do("rememberItem", kind="Paper", properties={"headline": "On Tea", "importance": "much"})
     await caller.do("remember", text="On coffee", importance=1.0)
     query = "query ($where: ItemFilter, $kinds: [String!]) { items(where: $where, kinds: $kinds) { nodes { kind } } }"

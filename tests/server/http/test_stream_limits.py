@@ -96,7 +96,7 @@ REQUESTS: tuple[tuple[dict[str, Any], str], ...] = (
     ({"query": "{ keys { id } }"}, "FORBIDDEN"),
     ({"query": "{ audit { totalCount } }"}, "FORBIDDEN"),
     ({"query": "{ ...all } fragment all on Query { ... on Query { a: position k: keys { id } } }"}, "FORBIDDEN"),
-    ({"query": 'mutation { declareKind(input: {name: "X"}) { __typename } }'}, "FORBIDDEN"),
+    ({"query": 'mutation { declareLabel(input: {label: "X"}) { __typename } }'}, "FORBIDDEN"),
     ({"query": 'mutation { remember(input: {text: "x"}) { __typename } a: setCatalog(input: {open: true}) '
                "{ __typename } }"}, "FORBIDDEN"),
     ({"query": "{ __schema { types { name } } }"}, "INTROSPECTION_FORBIDDEN"),

@@ -4,13 +4,13 @@ from dataclasses import replace
 
 import pytest
 
-from engine.model.catalog_commands import DeclareKind
 from engine.model.commands import EventInput, RecordEvents, Remember
 from engine.model.principal import CONSOLIDATION_ID
 from engine.text.fact_extractor import EntityDescription
 from memql.errors import Refusal
 from tests.harness.chat_api import chat_response, fact, requests
 from tests.harness.model_extractor import api, create_events, create_extractor, extract
+from tests.harness.stored_kinds import DeclareKind, store_kind
 from tests.harness.waiting import wait_until
 from tests.harness.worlds.consolidation import ADA, ADMIN, BO, World
 
@@ -168,7 +168,7 @@ def test_prompt_has_the_background_of_the_tenant_and_of_the_owner(create_extract
         instructions = Remember(text="Keep the names of ships.", owner=CONSOLIDATION_ID, domain="agent")
         assert isinstance(world.tenant.write_sync(instructions, ADA), Refusal)
         world.write(instructions, ADMIN)
-        world.tenant.write_sync(DeclareKind(name="Ship", description="a vessel"), ADMIN)
+        store_kind(world.tenant, DeclareKind(name="Ship", description="a vessel"))
         assert say(ADA, "I live in Porto.") == []
         assert say(BO, "I live in Graz.", object="Graz") == []
         sister = {"subject": "my sister", "predicate": "sails_on", "object": "Argo", "object_type": "ship"}

@@ -12,7 +12,7 @@ from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.catalog_commands import DeclareKind, PropertyInput, SetCatalog
+from engine.model.catalog_commands import SetCatalog
 from engine.model.commands import AddItem, Command, EraseItem, EventInput, NameEntity, RecordEvents, Remember, SetGoal
 from engine.model.principal import Principal
 from engine.model.record_format import Receipt
@@ -23,6 +23,7 @@ from memql.errors import Refusal
 from memql.interpreter import Evaluator
 from memql.syntax.parser import parse_expression
 from memql.types.values import instant
+from tests.harness.stored_kinds import DeclareKind, store_kind
 
 ME = Principal("usr_me", admin=True)
 DAY = 86_400_000_000
@@ -56,8 +57,7 @@ def tenant(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Tenant]:
     write(EraseItem(id=write(Remember(text="gone", author="Ada"))))
     write(SetGoal(title="g"), Principal("usr_other"))
     write(NameEntity(name="Ada"))
-    properties = (PropertyInput(name="author", type="string"), PropertyInput(name="title", type="string"))
-    write(DeclareKind(name="Paper", text="title", properties=properties))
+    store_kind(new_tenant, DeclareKind(name="Paper", text="title", properties={"author": "string", "title": "string"}))
     write(AddItem(kind="Paper", properties={"title": "p", "author": "Ada"}))
     write(SetCatalog(open=True))
     write(SetGoal(title="of an open catalog", properties={"author": "Ben"}))

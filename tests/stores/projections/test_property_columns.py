@@ -21,13 +21,14 @@ from engine.database.query.queries import QueryResult, run
 from engine.database.read.read_view import ReadView
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.catalog_commands import DeclareKind, PropertyInput, SetCatalog
+from engine.model.catalog_commands import SetCatalog
 from engine.model.commands import AddItem, Command, EraseItem, Link, Remember, ReviseItem
 from engine.model.principal import Principal
 from engine.model.record_format import Receipt
 from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from tests.harness.example_counts import count_examples, scale_examples
+from tests.harness.stored_kinds import DeclareKind, store_kind
 from tests.harness.waiting import wait_until
 
 ME = Principal("usr_me", admin=True)
@@ -93,11 +94,7 @@ def tenant(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Tenant]:
         "d": "date",
         "l": "string[]",
     }
-    properties = (
-        PropertyInput(name="x", type="any"),
-        *(PropertyInput(name=n, type=type_name) for n, type_name in property_types.items()),
-    )
-    write(new_tenant, DeclareKind(name="Thing", text="s", properties=properties))
+    store_kind(new_tenant, DeclareKind(name="Thing", text="s", properties={"x": "any", **property_types}))
     write(new_tenant, SetCatalog(open=True))
     rng, previous_id = random.Random(7), ""
     for n, value in enumerate((*NUMBERS, *TEXTS, *OTHER_VALUES, None, None, *NUMBERS)):

@@ -14,7 +14,7 @@ from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.catalog_commands import DeclareKind, PropertyInput, SetCatalog
+from engine.model.catalog_commands import SetCatalog
 from engine.model.commands import (
     AddItem,
     AddTask,
@@ -41,6 +41,7 @@ from memql.errors import Refusal
 from memql.explain.plan_tree import walk_nodes
 from memql.syntax.parser import parse_expression
 from memql.types.values import iso
+from tests.harness.stored_kinds import DeclareKind, store_kind
 from tests.harness.waiting import MAX_SECONDS
 
 ME, OTHER, ADMIN = Principal("usr_me"), Principal("usr_other"), Principal("usr_root", admin=True)
@@ -303,10 +304,8 @@ def test_search_operands_are_validated(harness: TenantHarness) -> None:
 def test_declared_kind_can_be_queried(harness: TenantHarness) -> None:
     """Before the declaration its name is unknown."""
     assert harness.expect_refusal("REMEMBER (p:Paper) RETURN p")[0] == "Q101"
-    title = PropertyInput(name="title", type="string")
-    harness.write(
-        DeclareKind(name="Paper", text="title", properties=(title, PropertyInput(name="year", type="integer"))), ADMIN
-    )
+    paper = DeclareKind(name="Paper", text="title", properties={"title": "string", "year": "integer"})
+    store_kind(harness.tenant, paper)
     harness.write(AddItem(kind="Paper", properties={"title": "On tea", "year": 1906}))
     assert harness.rows("MATCH (p:Paper {year: 1906}) RETURN p.title") == [("On tea",)]
     assert harness.rows("SEARCH p:Paper MATCHES 'tea' RETURN p.year") == [(1906,)]

@@ -5,10 +5,10 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from engine.database.query.queries import json_rows, run
-from engine.model.catalog_commands import DeclareKind, PropertyInput
 from engine.model.commands import EraseItem, NameEntity, Undo
 from engine.model.principal import Principal
 from tests.harness.hash_embedder import HashEmbedder
+from tests.harness.stored_kinds import DeclareKind, store_kind
 from tests.harness.waiting import MAX_SECONDS, wait_until
 from tests.harness.worlds.consolidation import ADA, ADMIN, BO
 from tests.harness.worlds.harbour import harbour, interrupt_commit, with_settings
@@ -141,7 +141,7 @@ def test_deleting_everything_tells_of_the_conversations(harbour):
 
 def test_later_declaration_hides_no_plain_node(harbour):
     harbour.run("CREATE (:Boat {name: 'Petrel'})")
-    harbour.tenant.write_sync(DeclareKind(name="Boat", properties=(PropertyInput(name="name", type="string"),)), ADMIN)
+    store_kind(harbour.tenant, DeclareKind(name="Boat", properties={"name": "string"}))
     harbour.run("UNWIND ['Petrel', 'Tern'] AS name MERGE (:Boat {name: name})")
     assert harbour.rows("MATCH (b:Boat) RETURN b.name, kind(b)") == [("Petrel", "Plain node"), ("Tern", "Boat")]
 

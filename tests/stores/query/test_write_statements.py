@@ -14,7 +14,7 @@ from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.catalog_commands import DeclareKind, DeclareLabel, PropertyInput, SetCatalog
+from engine.model.catalog_commands import DeclareLabel, SetCatalog
 from engine.model.commands import EraseItem, EventInput, NameEntity, RecordEvents, Remember
 from engine.model.principal import Principal
 from engine.model.record_format import Receipt, Record
@@ -22,6 +22,7 @@ from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql.errors import Reason, Refusal
 from tests.harness.hash_embedder import HashEmbedder
+from tests.harness.stored_kinds import DeclareKind, store_kind
 from tests.harness.waiting import MAX_SECONDS
 
 ME, OTHER, ADMIN = Principal("usr_me"), Principal("usr_other"), Principal("usr_root", admin=True)
@@ -107,9 +108,8 @@ def test_remember_writes_one_record(tenant: Tenant) -> None:
 
 def test_remember_accepts_every_kind(tenant: Tenant) -> None:
     """With labels, an owner, a domain, or a map of properties; also kinds that the tenant declared."""
-    title = PropertyInput(name="title", type="string")
-    for command in (DeclareKind(name="Paper", text="title", properties=(title,)), DeclareLabel(label="Pinned")):
-        assert isinstance(tenant.write_sync(command, ADMIN), Receipt)
+    store_kind(tenant, DeclareKind(name="Paper", text="title", properties={"title": "string"}))
+    assert isinstance(tenant.write_sync(DeclareLabel(label="Pinned"), ADMIN), Receipt)
     statement = """
         REMEMBER (i:Insight {text: 'a', tags: ['x', 'y']}),
             (g:Goal {title: 'b', status: 'active', due_at: '2027-01-01T00:00:00Z', external_key: 'k'}),

@@ -8,7 +8,6 @@ import pytest
 
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.catalog_commands import DeclareKind, PropertyInput
 from engine.model.commands import (
     AddItem,
     AddTask,
@@ -28,6 +27,7 @@ from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.hash_embedder import EMBEDDER_FAILURE, HashEmbedder
 from tests.harness.ledger import ME
+from tests.harness.stored_kinds import DeclareKind, store_kind
 from tests.harness.waiting import MAX_SECONDS
 
 LIMITS = Limits(text_commit_ms=0, graph_gather_ms=0)
@@ -71,7 +71,7 @@ def test_items_with_semantic_search_are_embedded(
     write(DeriveInsight(text="tea is liked"))
     write(SetGoal(title="buy tea"))
     write(AddTask(title="go to the shop"))
-    write(DeclareKind(name="Paper", text="title", properties=(PropertyInput(name="title", type="string"),)))
+    store_kind(tenant, DeclareKind(name="Paper", text="title", properties={"title": "string"}))
     write(AddItem(kind="Paper", properties={"title": "On tea"}))
     write(RecordEvents(stream="s", events=(EventInput(content="hello"),)))
     write(NameEntity(name="Ada"))

@@ -11,7 +11,6 @@ from engine.database.write.decide.dispatch import decide
 from engine.database.write.pending_command import PendingCommand
 from engine.limits import Limits
 from engine.model.catalog_commands import (
-    DeclareKind,
     DeclareLabel,
     DeclareProperty,
     DeclareRelationKind,
@@ -50,6 +49,7 @@ from engine.model.state import ItemState
 from memql.errors import Reason, Refusal
 from memql.types.values import instant, micros
 from tests.harness.ledger import ME, Ledger
+from tests.harness.stored_kinds import DeclareKind, store_kind
 
 OTHER = Principal("usr_other")
 NOON = datetime(2026, 3, 14, 12, tzinfo=UTC)
@@ -400,10 +400,7 @@ def test_relations_are_versioned(ledger: Ledger) -> None:
 
 
 def test_declared_kind_is_checked_like_a_built_in_kind(ledger: Ledger) -> None:
-    properties = (PropertyInput(name="title", type="string"), PropertyInput(name="year", type="integer"))
-    declaration = DeclareKind(name="Paper", text="title", properties=properties)
-    ledger.write(declaration)
-    assert ledger.expect_refusal(declaration) == [("PREFIX_TAKEN", "prefix")]
+    store_kind(ledger, DeclareKind(name="Paper", text="title", properties={"title": "string", "year": "integer"}))
     (id_,) = ledger.write(AddItem(kind="Paper", properties={"title": "On memory", "year": 1885})).ids
     assert id_.startswith("paper_")
     assert ledger.expect_refusal(AddItem(kind="Paper", properties={"yaer": 1})) == [
@@ -495,11 +492,9 @@ INVALID_COMMANDS: list[tuple[Command, list[tuple[str, str]]]] = [
     (Relate(source="a", kind="ABOUT", target="b", weight=float("inf")), [("OUT_OF_RANGE", "weight")]),
     (RetireRelation(id="rel_?"), [("NOT_FOUND", "id")]),
     (OpenStream(name=""), [("EMPTY", "name")]),
-    (DeclareKind(name="paper"), [("BAD_NAME", "name")]),
-    (DeclareKind(name="Rel"), [("PREFIX_TAKEN", "prefix")]),
     (
-        DeclareKind(name="Paper", text="x", properties=(PropertyInput(name="id", type="strin"),)),
-        [("RESERVED_NAME", "properties[0].name"), ("UNKNOWN_TYPE", "properties[0].type"), ("UNKNOWN_PROPERTY", "text")],
+        DeclareRelationKind(name="CITES", properties=(PropertyInput(name="id", type="strin"),)),
+        [("RESERVED_NAME", "properties[0].name"), ("UNKNOWN_TYPE", "properties[0].type")],
     ),
     (DeclareRelationKind(name="cites"), [("BAD_NAME", "name")]),
     (DeclareProperty(kind="Memroy", name="x", type="string"), [("UNKNOWN_KIND", "kind")]),

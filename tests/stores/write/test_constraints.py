@@ -7,11 +7,12 @@ import pytest
 from engine.database.export.journal_export import export_everything, read_part
 from engine.database.export.journal_import import import_journal
 from engine.database.query.queries import QueryRequest, open_result, run
-from engine.model.catalog_commands import ConfigureTenant, DeclareIndex, DeclareKind, DeclareLabel, PropertyInput
+from engine.model.catalog_commands import ConfigureTenant, DeclareIndex, DeclareLabel
 from engine.model.commands import CommandRequest, Remember, RetireItem, ReviseItem, Undo
 from engine.model.principal import Principal
 from engine.runtime.refusals import RefusedError
 from memql.errors import Refusal
+from tests.harness.stored_kinds import DeclareKind, store_kind
 from tests.harness.worlds.statements import ADMIN, ANN, BOB, execute, open_tenant, refuse, tenant
 
 __all__ = ["tenant"]
@@ -55,7 +56,7 @@ def test_composite_key_needs_all_its_properties(tenant):
 
 
 def test_declared_kind_holds_a_key_while_it_is_valid(tenant):
-    tenant.write_sync(DeclareKind(name="Movie", properties=(PropertyInput(name="title", type="string"),)), ADMIN)
+    store_kind(tenant, DeclareKind(name="Movie", properties={"title": "string"}))
     execute(tenant, UNIQUE)
     execute(tenant, "REMEMBER (:Movie {title: 'Up'})")
     assert refuse(tenant, "REMEMBER (:Movie {title: 'Up'})").code == "NOT_UNIQUE"

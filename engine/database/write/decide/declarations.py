@@ -10,7 +10,6 @@ from engine.database.write.decide.validation import Validator
 from engine.model.catalog_commands import (
     ConfigureTenant,
     DeclareIndex,
-    DeclareKind,
     DeclareLabel,
     DeclarePredicate,
     DeclareProperty,
@@ -25,7 +24,6 @@ from engine.model.events import (
     CatalogSet,
     IndexDeclared,
     IndexDropped,
-    KindDeclared,
     LabelDeclared,
     PredicateDeclared,
     PropertyDeclared,
@@ -38,13 +36,12 @@ from engine.model.events import (
 from engine.model.principal import Principal
 from engine.runtime.refusals import RefusedError
 from engine.text.labels.labels import CONTENT_LABELS, LABELS, PINNABLE_LABELS
-from memql.catalog.catalog import KIND_NAME, PREFIX, PROPERTY_NAME, RELATION_NAME
+from memql.catalog.catalog import PROPERTY_NAME, RELATION_NAME
 from memql.catalog.indexes import IndexDefinition
 from memql.catalog.kinds import (
     ADDED_KINDS,
     ADDED_PROPERTIES,
     ADDED_STATE,
-    COMMON_PROPERTIES,
     RESERVED,
     STATE,
     Kind,
@@ -55,44 +52,6 @@ from memql.catalog.tenant_settings import MAX_DAYS, MAX_TOOL_CHARACTERS, MAX_UNR
 from memql.errors import conflict, forbidden, invalid, not_found, suggest_name
 from memql.types.plain_nodes import rename_hint
 from memql.types.values import PROPERTY_TYPES
-
-_RESERVED_PREFIXES = frozenset({"rel", "item"})
-
-
-def declare_kind(view: DecisionView, command: DeclareKind) -> Decision:
-    validator = Validator(view.catalog, view.limits)
-    if not KIND_NAME.match(command.name):
-        validator.add_problem(
-            "BAD_NAME", "a kind's name is a capital letter, then letters or digits", "name", "such as `Paper`"
-        )
-    prefix = command.prefix or "".join(filter(str.isalpha, command.name.lower()))[:12]
-    used_prefixes = _RESERVED_PREFIXES | {kind.prefix for kind in view.catalog.kinds.values() if _is_taken(kind)}
-    if not PREFIX.match(prefix) or not prefix.isascii():
-        validator.add_problem(
-            "BAD_NAME", "a prefix is 2 to 12 lower-case letters", "prefix", "ids begin with it: `paper_…`"
-        )
-    elif prefix in used_prefixes:
-        validator.add_problem(
-            "PREFIX_TAKEN", f"ids of another kind begin with `{prefix}`", "prefix", "give another prefix"
-        )
-    _check_properties(validator, command.properties)
-    types = {entry.name: entry.type for entry in command.properties}
-    for name, definition in COMMON_PROPERTIES.items():
-        if types.get(name, definition.type) != definition.type:
-            message = f"every kind has `{name}`, of type {definition.type}"
-            validator.add_problem("RESERVED_NAME", message, "properties", "omit it, or choose another name")
-    if command.text and types.get(command.text) != "string":
-        validator.add_problem(
-            "UNKNOWN_PROPERTY", "`text` names a declared string property", "text", suggest_name(command.text, types)
-        )
-    validator.check_limit("kinds", len(view.catalog.kinds) + 1, "name")
-    validator.raise_problems()
-    if _is_taken(view.catalog.kinds.get(command.name)):
-        raise RefusedError(
-            conflict("KIND_EXISTS", f"the kind `{command.name}` exists already", "name", "add properties to it")
-        )
-    properties = tuple((entry.name, entry.type, entry.description) for entry in command.properties)
-    return Decision((KindDeclared(command.name, prefix, command.text, properties, command.description),))
 
 
 def declare_relation_kind(view: DecisionView, command: DeclareRelationKind) -> Decision:
@@ -112,8 +71,8 @@ def declare_relation_kind(view: DecisionView, command: DeclareRelationKind) -> D
     return Decision((RelationKindDeclared(command.name, command.acyclic, properties, command.description),))
 
 
-def _is_taken(kind: Kind | RelationKind | None) -> bool:
-    """Return whether there is a kind whose name and prefix no declaration may use."""
+def _is_taken(kind: RelationKind | None) -> bool:
+    """Return whether there is a relation kind whose name no declaration may use."""
     return kind is not None and (kind.is_declared or kind.name not in ADDED_KINDS)
 
 

@@ -31,7 +31,6 @@ from engine.database.write.decide.staged_view import StagedView
 from engine.model.catalog_commands import (
     ConfigureTenant,
     DeclareIndex,
-    DeclareKind,
     DeclareLabel,
     DeclarePredicate,
     DeclareProperty,
@@ -186,8 +185,6 @@ def _decide_command(
             return relations.revise_relation(view, command, principal)
         case RetireRelation():
             return relations.retire_relation(view, command, principal)
-        case DeclareKind():
-            return declarations.declare_kind(view, command)
         case DeclareRelationKind():
             return declarations.declare_relation_kind(view, command)
         case DeclareProperty():
