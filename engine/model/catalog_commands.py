@@ -1,4 +1,4 @@
-"""Commands that declare the names of a tenant: kinds, properties, labels, predicates, indexes and types."""
+"""Commands that declare the names of a tenant: relation kinds, properties, labels, predicates, indexes and types."""
 
 from engine.model.commands import Command
 from engine.model.references import FrozenModel
@@ -9,16 +9,6 @@ from memql.catalog.type_constraints import TypeConstraints
 class PropertyInput(FrozenModel):
     name: str
     type: str
-    description: str = ""
-
-
-class DeclareKind(Command):
-    """`text` names the property that search uses; `prefix` starts the ids (default: derived from the name)."""
-
-    name: str
-    prefix: str | None = None
-    text: str = ""
-    properties: tuple[PropertyInput, ...] = ()
     description: str = ""
 
 
@@ -73,13 +63,11 @@ class DropIndex(Command):
 
 class DeclareTypes(Command):
     """Replace the type definitions by `text`, from which the `constraints` follow. An empty text removes them.
-    With `keeps_public_nodes`, a type may become private although every user can still read its present nodes.
-    With `shows_authors`, a type may lose its authors although users have written nodes of it."""
+    With `accepts_exposure`, present nodes may keep more readers than their type says, or show their authors."""
 
     text: str
     constraints: TypeConstraints
-    keeps_public_nodes: bool = False
-    shows_authors: bool = False
+    accepts_exposure: bool = False
 
 
 class ChangeTeam(Command):

@@ -128,9 +128,7 @@ def _print_file(text: str) -> None:
 def _apply(
     connection: ConnectionOptions, file: str, text: str | None, *, preview: bool, force: bool, accept_exposure: bool
 ) -> None:
-    input_ = {"text": text, "dryRun": preview, "force": force}
-    if accept_exposure:  # Older servers don't know it.
-        input_["acceptExposure"] = True
+    input_ = {"text": text, "dryRun": preview, "force": force, "acceptExposure": accept_exposure}
 
     async def request(client: Client) -> Any:
         client.wait_without_limit()  # All typed data is checked.

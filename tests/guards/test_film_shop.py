@@ -276,7 +276,7 @@ def test_new_types_are_checked_against_owners_and_ranges(shop):
         ("@access(create: USER, update: OWNER, delete: OWNER)", "", "would show their authors"),
     ):
         with pytest.raises(ConflictError, match=reason):
-            shop.db.apply_typedefs(FILM_TYPES.replace(old, new))
+            shop.db.apply_typedefs(FILM_TYPES.replace(old, new), force=True)
 
     shop.db.apply_typedefs(FILM_TYPES.replace("cost: Float!", "cost: Float! id: Int @unique"))
     assert [shop.db.sync_table("Costing", [{"id": 1, "cost": 2}]).created for _ in range(2)] == [(1,), ()]

@@ -5,6 +5,7 @@ import pytest
 from memql.client import ConflictError, InvalidInputError
 from tests.harness.clients import backup_commands
 from tests.harness.repository import ROOT
+from tests.harness.stored_kinds import DeclareKind, open_with_kinds
 
 pytestmark = pytest.mark.slow
 
@@ -81,20 +82,22 @@ def test_applying_types_shows_who_reads_what(tmp_path):
         assert "Order\n    read by: its owner and administrators, but EVERY USER for 1 of the present nodes" in output
 
 
+@pytest.mark.parametrize("force", [True, False])
 @pytest.mark.parametrize("preview", [True, False])
-def test_type_with_public_nodes_becomes_private_only_by_force(shop, preview):
+def test_type_with_public_nodes_becomes_private_only_if_exposure_is_accepted(shop, preview, force):
     with pytest.raises(ConflictError, match="every user could still read 1 of its nodes") as refusal:
-        shop.apply_typedefs(PRIVATE_CUSTOMERS, preview=preview)
+        shop.apply_typedefs(PRIVATE_CUSTOMERS, preview=preview, force=force)
+    assert "`acceptExposure`" in refusal.value.problems[0].hint
     assert refusal.value.problems[0].code == "DATA_MISMATCH"
 
-    customers = shop.apply_typedefs(PRIVATE_CUSTOMERS, force=True).access[2]
+    customers = shop.apply_typedefs(PRIVATE_CUSTOMERS, accept_exposure=True).access[2]
     assert (customers.domain, customers.public_node_count, customers.prompt_fields) == ("user", 1, ())
     assert not shop.apply_typedefs(PRIVATE_CUSTOMERS, preview=preview).is_changed
     assert shop.apply_typedefs(PRIVATE_CUSTOMERS + "type Shelf { row: Int }", preview=preview).is_changed
 
 
 def test_guide_moves_public_nodes_to_their_owners(shop, ann):
-    shop.apply_typedefs(PRIVATE_CUSTOMERS, force=True)
+    shop.apply_typedefs(PRIVATE_CUSTOMERS, accept_exposure=True)
     before = shop.query("RETURN toString(datetime()) AS now")[0]["now"]
     page = (ROOT / "docs/guides/named-nodes.md").read_text("utf-8")
     statement = page.partition("```cypher\n")[2].partition("```")[0]
@@ -140,13 +143,13 @@ def test_withheld_text_of_a_relation_reaches_no_model(shop, ann):
     assert "orders: 1 (written by the user) (wrap “blue”)" in ann.context(QUESTION).text
 
 
-def test_every_text_of_a_declared_kind_is_screened(shop, ann):
-    properties = '[{name: "code", type: STRING}, {name: "remark", type: STRING}]'
-    kind = f'{{name: "Parcel", text: "code", properties: {properties}}}'
-    shop.graphql(f"mutation {{ declareKind(input: {kind}) {{ __typename }} }}")
-    ann.execute("CREATE (:Parcel {code: 'P41', remark: 'I have cancer.'}), (:Parcel {code: 'P42'})")
-    withhold_health(shop)
-    result = ann.tools().call("query", {"query": "MATCH (p:Parcel) RETURN p.code, p.remark"})
+def test_every_text_of_a_declared_kind_is_screened(memql_server):
+    parcel = DeclareKind(name="Parcel", text="code", properties={"code": "string", "remark": "string"})
+    with open_with_kinds(memql_server, parcel) as shop:
+        ann = shop.user("ann")
+        ann.execute("CREATE (:Parcel {code: 'P41', remark: 'I have cancer.'}), (:Parcel {code: 'P42'})")
+        withhold_health(shop)
+        result = ann.tools().call("query", {"query": "MATCH (p:Parcel) RETURN p.code, p.remark"})
     assert "P42" in result
     assert "cancer" not in result
 

@@ -21,11 +21,11 @@ DATA_MISMATCH = "DATA_MISMATCH"
 
 def check_exposure(view: DecisionView, keys: GroupKeys, command: Command, types: TypeConstraints) -> Refusal | None:
     """Return a refusal unless the command accepts what it exposes. An undo accepts nothing."""
-    problems: list[Problem] = []
-    if not (isinstance(command, DeclareTypes) and command.keeps_public_nodes):
-        problems += (*_check_domains(view, keys, types), *_check_teams(view, keys, types))
-    if not (isinstance(command, DeclareTypes) and command.shows_authors):
-        problems += _check_authors(view, keys, types)
+    if isinstance(command, DeclareTypes) and command.accepts_exposure:
+        return None
+
+    checks = (_check_domains, _check_teams, _check_authors)
+    problems = [problem for check in checks for problem in check(view, keys, types)]
     return Refusal(Reason.CONFLICT, tuple(problems[:MAX_PROBLEMS])) if problems else None
 
 

@@ -31,7 +31,7 @@ from server.typedefs.reviews import Review, review_change
 from server.typedefs.user_values import describe_user_values
 
 _MISSING_MODEL = (
-    "`@extract` fills nothing until the server has a language model: set `fact_extractor` to openai, and `llm.model`; "
+    "`@extract` fills nothing until the server has a language model: set `language_model`; "
     "see docs/guides/language-model.md"
 )
 
@@ -44,8 +44,7 @@ class ApplyTypedefsInput:
     )
     force: bool = strawberry.field(
         default=False,
-        description="Applies them even if that can break clients. If it can't, this also lets nodes keep their readers "
-        "when their type becomes private; prefer `acceptExposure` for that.",
+        description="Applies them even if that can break clients. It doesn't imply `acceptExposure`.",
     )
     accept_exposure: bool = strawberry.field(
         default=False,
@@ -114,9 +113,7 @@ def _apply(
     command = DeclareTypes(
         text=input_.text or "",
         constraints=types.build_constraints() if types else NO_TYPES,
-        # Up to 0.7.0, only `force` said this. It still does where it can't have been given for another reason.
-        keeps_public_nodes=input_.accept_exposure or (input_.force and not change.breaking_changes),
-        shows_authors=input_.accept_exposure,
+        accepts_exposure=input_.accept_exposure,
     )
     position = tenant.position
     if input_.dry_run or (change.breaking_changes and not input_.force):
