@@ -2,8 +2,8 @@
 
     python -m bench.extraction [--documents 200] [--words 500]
 
-The second row reads one document at a time, as releases before 0.8.0 did. Both must give the same graph. The script
-measures the protocol, and says nothing about the quality of a model.
+The second row reads one document at a time. Both must give the same graph. The script measures the protocol, and
+says nothing about the quality of a model.
 """
 
 import argparse

@@ -284,7 +284,7 @@ class Evaluator:
             left, right = (self._measured(operand, expression.span) for operand in (left, right))
         operator: Any = expression.operator
         is_order = operator not in ("=", "<>")
-        # The binder warns of types that it knows. Others may have been strings up to 0.3.0, which all had an order.
+        # The binder warns of types that it knows. Others may be times that are stored as strings, or as values.
         is_untyped = "any" in (expression.left.type.name, expression.right.type.name)
 
         def run(row: Row) -> Truth:

@@ -47,7 +47,7 @@ def _to_utc(time: datetime) -> datetime:
 
 Time = Annotated[datetime, BeforeValidator(_parse_time)]
 LocalTime = Annotated[datetime, BeforeValidator(_parse_local_time), PlainSerializer(_to_utc)]
-"""A time that keeps its offset. Digests of requests have it in UTC, as those of earlier releases do."""
+"""A time that keeps its offset. Stored digests of requests have it in UTC, so a retry must too."""
 Values = Mapping[str, Any]
 OnExistingKey = Literal["fail", "replace"]
 

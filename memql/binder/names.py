@@ -225,7 +225,7 @@ def property_type(context: BindingContext, value_type: Type, name: str, span: Sp
 
 def can_have_stream(context: BindingContext, value_type: Type) -> bool:
     """Return whether `x.stream` is the stream of an event, memory, summary, call or answer, and no property."""
-    # In an open catalog, programs of earlier releases may have given their insights a property of this name.
+    # In an open catalog, stored insights may have a property of this name.
     kinds = {"Event", "Memory", ANSWER_KIND, CALL_KIND, *(() if context.catalog.open else ("Insight",))}
     is_in_stream = value_type.name == "node" and (value_type.kinds is None or kinds & value_type.kinds)
     is_property = _declarations(context, value_type, "stream") or is_plain_property(context, value_type, "stream")

@@ -1,7 +1,7 @@
 """Decide what a name in a pattern means if a WITH of its subquery has left out an outer variable of that name.
 
-It is the outer variable, as in Neo4j. Up to 0.7.0 it was a new one, so it still is where the outer one would be an
-error, with a warning.
+It is the outer variable, as in Neo4j. Where that would be an error, it is a new one, with a warning: the stored
+texts of `@cypher`, saved queries and retention rules may rely on that.
 
     WITH 'Ada' AS n, o RETURN COUNT { WITH 1 AS x MATCH (o)-->(n) }     `o` is the outer node, and `n` a new one
 """

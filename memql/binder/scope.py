@@ -115,7 +115,7 @@ class BindingContext:
         return self.create_variable(name.name, value_type)
 
     def warn_of_shadowing(self, name: ast.Name) -> None:
-        """Warn that a subquery declares a name of the enclosing query. Neo4j refuses that, but 0.7.0 accepted it."""
+        """Warn that a subquery declares a name of the enclosing query. Unlike Neo4j, accept it for stored queries."""
         message = f"this `{name.name}` is a new variable, which hides that of the enclosing query"
         self.add_warning("Q917", message, name.span, "use another name")
 

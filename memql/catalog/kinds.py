@@ -58,8 +58,8 @@ ADDED_PROPERTIES: Mapping[tuple[str, str], str] = MappingProxyType({
     ("Task", "recurrence"): "string", ("Task", "is_reminder"): "boolean", ("Fact", MODEL_LABELS): "string[]",
     ("Task", "method"): "string", **{(kind, "speaker"): "string" for kind in ("Insight", "Goal", "Task")},
 })  # fmt: skip
-"""The types of the built-in properties that release 0.1.0 lacked, by kind and name. A tenant may declare them with
-another type, as it could then."""
+"""The types of the built-in properties that a journal may declare with another type, by kind and name. The
+declaration then holds."""
 
 ANSWER_KIND = "AgentAnswer"
 ANSWERED_FROM, CITED_WITH = "ANSWERED_FROM", "CITED_WITH"
@@ -77,8 +77,8 @@ ADDED_KINDS = frozenset(
     {ANSWER_KIND, ANSWERED_FROM, CITED_WITH, POSSIBLY_OUTDATED_BY, RETRIEVED_WITH, GRANT_KIND, RESPONSE_KIND}
     | {READING_KIND, CLAIM_KIND, LINKS_TO, CALL_KIND, CALL_WROTE}
 )
-"""The built-in kinds and relation kinds that release 0.1.0 lacked. A tenant may declare its own under these names, as
-it could then, and does without the built-in ones."""
+"""The built-in kinds and relation kinds under whose names a journal may declare its own. The tenant then does
+without the built-in ones."""
 
 STREAM_KINDS = ("Event", ANSWER_KIND, CALL_KIND)
 """The kinds whose items are forgotten and erased with their stream."""
@@ -597,7 +597,7 @@ ADDED_STATE = MappingProxyType(
         **dict.fromkeys(MENTION_STATE, "integer"),
     }
 )
-"""State values that release 0.1.0 lacked, so that properties of a tenant may have their names."""
+"""State values whose names a journal may also declare as properties."""
 
 STATE = MappingProxyType(
     {

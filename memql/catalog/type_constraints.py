@@ -209,7 +209,7 @@ class TypeConstraints:
 
     @cached_property
     def has_caller_rules(self) -> bool:
-        """Whether something has `@caller`, or a whole type has `@user`. Releases up to 0.7.0 would ignore these."""
+        """Whether something has `@caller`, or a whole type has `@user`."""
         has_nodes = any(node.is_user or any(field.is_caller for field in node.properties) for node in self.nodes)
         return has_nodes or any(relation.caller_end for relation in self.relations)
 

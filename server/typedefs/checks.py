@@ -54,7 +54,7 @@ def read_typedefs(text: str, limits: Limits, requests: RequestLimits) -> TypeDef
 
 def check_labels(types: TypeDefinitions) -> Refusal | None:
     """Return a refusal for the labels that `@neo4j/graphql` takes from a token or a request. The parser accepts them,
-    since it also reads what 0.6.0 has stored."""
+    since stored definitions may have them."""
     hint = "it would separate nothing: give a fixed label, and keep customers apart by tenants or by the domain USER"
     problems = [
         Problem(UNSUPPORTED_DIRECTIVE, f"the dynamic label `{node.label[:80]}` is not supported", "", hint, node.span)

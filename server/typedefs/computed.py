@@ -57,7 +57,7 @@ def compute_values(
     ids = list(rows)
     full_name = f"{node.name}.{field.name}"
     compiled = compile_cached(build_query(node, field), view.catalog)
-    # Up to 0.7.0, a computed field could have an argument of this name. That comes first.
+    # In stored definitions, a computed field may have an argument of this name. That comes first.
     if all(argument.name != CALLER for argument in field.arguments):
         arguments = {**arguments, CALLER: view.scope.principal.id}
 

@@ -1,7 +1,7 @@
 """What type definitions offer to prompts.
 
 This is computed from the text of a file, and never stored. So a rule that closes a leak also holds for the files that
-an earlier release has applied.
+are applied already.
 """
 
 import re

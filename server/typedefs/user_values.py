@@ -82,7 +82,7 @@ def _find_new_rules(old: NodeType | None, new: NodeType) -> _NewRules:
             continue
         if not _is_open(new, field.access):
             closed_fields.append(field)
-        # No release up to 0.7.0 has enforced `@user`.
+        # Stored values may not fit `@user`, even if the old definitions had it.
         elif _is_user_key(field) or (field.is_caller and not (old_field and old_field.is_caller)):
             tied_fields.append(field)
 

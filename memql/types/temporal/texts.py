@@ -1,6 +1,6 @@
 """Dates, times and durations as the texts of ISO 8601 that JSON carries.
 
-Clients up to 0.3.0 stored these texts in place of the values, so one property can have both forms.
+Stored items may have these texts in place of the values, so one property can have both forms.
 """
 
 import re

@@ -102,7 +102,7 @@ class RowReader:
         shared = [each for each in states if each.domain == "organization"]
         states = own or shared or ([] if owner else states)
         if len({state.owner for state in states}) == 1:
-            # Up to 0.6.0, one owner could store a key twice, in different forms.
+            # The stored nodes of one owner may have a key twice, in different forms.
             states = [state for state in states if is_equal(state.properties.get(field.property), stored)] or states
         if len(states) > 1:
             message = f"several owners have a `{node.name}` with this `{name}`"

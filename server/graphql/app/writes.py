@@ -456,7 +456,7 @@ def write_draft(
     on, they are drafted again. Raise `RefusedError` if they are refused. Blocks the calling thread."""
     principal, key = replace(context.principal, receives_grants=False), arguments.get("idempotency_key")
     given = sorted((argument, value) for argument, value in arguments.items() if value is not None)
-    # A request that 0.6.0 has written must be recognized when it is repeated, and its inputs had no `where`.
+    # The stored digests of requests lack an unset `where`, and a retry must have the same digest.
     parameters = ascii(given).replace(", where=UNSET)", ")")
     request = Curate(statement=name, parameters=parameters, read_at=0, read=(), steps=())
     if key is not None and (record := unwrap(tenant.find_previous(request, principal, key))):

@@ -31,7 +31,7 @@ async def describe_extraction_cost(context: Context, tenant: Tenant, typedefs: s
         others = [partition for partition in calls.partitions.partitions if partition != HOME]
         try:
             estimates += await gather(lambda each: calls.call(each, "estimate_claims", typedefs), others)
-        except RefusedError:  # It is away, or its node has 0.7.0. The types are applied all the same.
+        except RefusedError:  # It is away. The types are applied all the same.
             notices.append(_UNCOUNTED)
 
     total = add_estimates(estimates)

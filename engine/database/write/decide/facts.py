@@ -296,7 +296,7 @@ def check_revision(view: DecisionView, decision: Decision) -> None:
 def check_contradictions(view: DecisionView, fact: ItemRecorded) -> None:
     """Refuse a version of a fact if another fact says something else for the same time."""
     for rival in find_exclusive_rivals(view, fact):
-        # Earlier releases let opposites be valid together.
+        # Stored facts of opposite predicates may be valid together, and must stay correctable.
         is_other = rival.root != fact.root and rival.properties.get("predicate") == fact.properties.get("predicate")
         if is_other and rival.valid_from < fact.valid_to and fact.valid_from < rival.valid_to:
             stored = view.item_by_root(fact.root)
