@@ -3,11 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import AsyncIterator, Callable, Mapping, Sequence
-from typing import Any, Protocol, TypeVar
+from typing import Any, Protocol
 
 from .runtime import Change, Row
-
-T = TypeVar("T")
 
 
 class Executor(Protocol):
@@ -30,6 +28,6 @@ class LiveExecutor(Executor, Protocol):
         ...
 
 
-async def parse_changes(changes: AsyncIterator[Change[Row]], parse: Callable[[Any], T]) -> AsyncIterator[Change[T]]:
+async def parse_changes[T](changes: AsyncIterator[Change[Row]], parse: Callable[[Any], T]) -> AsyncIterator[Change[T]]:
     async for change in changes:
         yield change.map(parse)

@@ -11,11 +11,9 @@ import os
 import threading
 from collections.abc import AsyncGenerator, Callable, Iterable
 from contextlib import suppress
-from typing import Any, Generic, TypeVar, cast
+from typing import Any, cast
 
 import httpx
-
-HttpClient = TypeVar("HttpClient", httpx.Client, httpx.AsyncClient)
 
 _inherited: list[object] = []
 """Clients and pools of a parent. To close or collect one could end a TLS session of the parent, or change its event
@@ -43,7 +41,7 @@ class ProcessLock:
         self._locks[os.getpid()].release()
 
 
-class ProcessHttp(Generic[HttpClient]):
+class ProcessHttp[HttpClient: (httpx.Client, httpx.AsyncClient)]:
     """An HTTP client with other connections in each process. On a shared one, each would read the other's responses.
 
     `source` is a function that creates a client for each process, or a caller's client, whose connections are replaced.
@@ -90,7 +88,7 @@ class _LoopClients:
     def __init__(self, first: httpx.AsyncClient, create: Callable[[], httpx.AsyncClient] | None) -> None:
         self._latest, self._create, self._pid = first, create, os.getpid()
         self._last_loop: asyncio.AbstractEventLoop | None = None
-        self._clients: dict[asyncio.AbstractEventLoop, tuple[httpx.AsyncClient, AsyncGenerator[None, None]]] = {}
+        self._clients: dict[asyncio.AbstractEventLoop, tuple[httpx.AsyncClient, AsyncGenerator[None]]] = {}
         self._closed_client = first if first.is_closed else None
 
     @property
@@ -127,7 +125,7 @@ class _LoopClients:
 
     async def _close_with_loop(
         self, loop: asyncio.AbstractEventLoop, client: httpx.AsyncClient
-    ) -> AsyncGenerator[None, None]:
+    ) -> AsyncGenerator[None]:
         """A loop has no hook for its end, but `asyncio.run` closes the generators that were started in it."""
         try:
             yield

@@ -51,7 +51,7 @@ class HttpExecutor(Transport):
     ) -> Sequence[Row]:
         return await self._execute(WRITE, {**_variables(statement, parameters), "key": idempotency_key}, _parse_rows)
 
-    def live(self, statement: str, parameters: Mapping[str, object]) -> AsyncGenerator[Change[Row], None]:
+    def live(self, statement: str, parameters: Mapping[str, object]) -> AsyncGenerator[Change[Row]]:
         return self._subscribe(LIVE_QUERY, _variables(statement, parameters), _parse_change)
 
 

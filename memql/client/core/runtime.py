@@ -6,18 +6,15 @@ import math
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import date, datetime, time, timedelta
-from typing import Any, Generic, TypeAlias, TypeVar
+from typing import Any
 from uuid import UUID
 
 from .errors import ClientError, Problem, SchemaMismatchError
 
-T = TypeVar("T")
-U = TypeVar("U")
-
-Json: TypeAlias = bool | int | float | str | list["Json"] | dict[str, "Json"] | None
-Row: TypeAlias = Sequence[Any]
+type Json = bool | int | float | str | list[Json] | dict[str, Json] | None
+type Row = Sequence[Any]
 """The values of a row in the order of its columns, as JSON."""
-Duration: TypeAlias = str
+type Duration = str
 """A duration in ISO 8601. Unlike a timedelta, it can have months."""
 PROBLEMS = "... on MemqlError { problems { code message place hint rendered } }"
 """The selection that `raise_problems` reads."""
@@ -86,7 +83,7 @@ class Path:
 
 
 @dataclass(frozen=True, slots=True)
-class KeyedRow(Generic[T]):
+class KeyedRow[T]:
     """A row, and the key that identifies it in later changes. `index` is its position if the query sorts."""
 
     key: str
@@ -95,18 +92,18 @@ class KeyedRow(Generic[T]):
 
 
 @dataclass(frozen=True, slots=True)
-class Snapshot(Generic[T]):
+class Snapshot[T]:
     """All rows."""
 
     cursor: str
     rows: tuple[KeyedRow[T], ...]
 
-    def map(self, parse: Callable[[T], U]) -> Snapshot[U]:
+    def map[U](self, parse: Callable[[T], U]) -> Snapshot[U]:
         return Snapshot(self.cursor, _map_rows(self.rows, parse))
 
 
 @dataclass(frozen=True, slots=True)
-class Delta(Generic[T]):
+class Delta[T]:
     """The difference from the rows before. `removed` has the keys of removed rows."""
 
     cursor: str
@@ -114,14 +111,14 @@ class Delta(Generic[T]):
     changed: tuple[KeyedRow[T], ...]
     removed: tuple[str, ...]
 
-    def map(self, parse: Callable[[T], U]) -> Delta[U]:
+    def map[U](self, parse: Callable[[T], U]) -> Delta[U]:
         return Delta(self.cursor, _map_rows(self.added, parse), _map_rows(self.changed, parse), self.removed)
 
 
-Change: TypeAlias = Snapshot[T] | Delta[T]
+type Change[T] = Snapshot[T] | Delta[T]
 
 
-def _map_rows(rows: tuple[KeyedRow[T], ...], parse: Callable[[T], U]) -> tuple[KeyedRow[U], ...]:
+def _map_rows[T, U](rows: tuple[KeyedRow[T], ...], parse: Callable[[T], U]) -> tuple[KeyedRow[U], ...]:
     return tuple(KeyedRow(item.key, parse(item.row), item.index) for item in rows)
 
 
@@ -156,15 +153,15 @@ def to_datetime(value: Any) -> datetime:
     return datetime.fromisoformat(value.partition("[")[0])
 
 
-def nullable(parse: Callable[[Any], T]) -> Callable[[Any], T | None]:
+def nullable[T](parse: Callable[[Any], T]) -> Callable[[Any], T | None]:
     return lambda value: None if value is None else parse(value)
 
 
-def list_of(parse: Callable[[Any], T]) -> Callable[[Any], list[T]]:
+def list_of[T](parse: Callable[[Any], T]) -> Callable[[Any], list[T]]:
     return lambda value: [parse(item) for item in value]
 
 
-def parse_by_kind(value: Any, parsers: Mapping[str, Callable[[Any], T]]) -> T:
+def parse_by_kind[T](value: Any, parsers: Mapping[str, Callable[[Any], T]]) -> T:
     parse = parsers.get(value["kind"])
     if parse is None:
         raise SchemaMismatchError(f"{value['kind']} instead of {' or '.join(parsers)}; generate the functions again")

@@ -8,7 +8,7 @@ from __future__ import annotations
 import enum
 from collections.abc import Callable, Mapping, Sequence
 from datetime import date, datetime, time
-from typing import Any, Final, TypeAlias, TypeVar
+from typing import Any, Final
 
 from pydantic import (
     BaseModel,
@@ -23,11 +23,9 @@ from pydantic import (
 
 from .errors import SchemaMismatchError
 
-E = TypeVar("E", bound=enum.StrEnum)
-M = TypeVar("M", bound=BaseModel)
-Date: TypeAlias = date
-Time: TypeAlias = time
-Json: TypeAlias = JsonValue
+type Date = date
+type Time = time
+type Json = JsonValue
 
 
 class Unset(enum.Enum):
@@ -48,7 +46,7 @@ class Unknown(str):
     __slots__ = ()
 
 
-def enum_or_unknown(enum_type: type[E]) -> PlainValidator:
+def enum_or_unknown[E: enum.StrEnum](enum_type: type[E]) -> PlainValidator:
     """Parse an enum value, or an `Unknown` one."""
 
     def parse(value: Any) -> E | Unknown:
@@ -128,7 +126,7 @@ def to_json(value: object) -> Any:
     raise TypeError(f"can't convert {type(value).__name__} to JSON")
 
 
-def parse_as(model: type[M]) -> Callable[[Any], M]:
+def parse_as[M: BaseModel](model: type[M]) -> Callable[[Any], M]:
     """Return the function that parses the data of a response."""
 
     def parse(data: Any) -> M:
