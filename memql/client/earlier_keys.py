@@ -1,6 +1,6 @@
-"""Recognize the messages that releases up to 0.3.0 have recorded without their transcripts and attachments.
+"""Recognize the messages that are stored under keys of their typed words alone, without transcripts and attachments.
 
-All messages without typed words had the same digest then, so only the payload tells which of them an event is.
+In such keys, all messages without typed words have the same digest, so only the payload tells which an event is.
 """
 
 from __future__ import annotations

@@ -68,13 +68,13 @@ class Message:
     """The IDs of the tool calls that it makes or answers; without a text, also what tells its attachments apart."""
     original: Mapping[str, Any]
     other_time: str | None = None
-    """The time in a field such as `created_at`. Unlike `time` it is not part of the key: 0.2.0 ignored these fields,
-    and the messages that it recorded must stay known."""
+    """The time in a field such as `created_at`. Unlike `time` it is not part of the key: messages with such
+    a field are stored under keys without it, and must stay known."""
     content: str = ""
     """What is recorded, if that isn't `text`: the transcript of a spoken reply, which later prompts have only by its
     ID, or a mark such as `[image]` for a message without words."""
     earlier: Message | None = None
-    """The message as 0.3.0 read it, without transcripts and attachments, if it had another key then."""
+    """The message without transcripts and attachments, if that has another key, under which it may be stored."""
     consolidate: bool | None = None
     """Whether it may become a memory, if it says so."""
     is_distinct: bool = False

@@ -7,7 +7,7 @@
 Each responds with the state after the request:
 
     {"caller": {"principal", "kind", "owners", "tenant", "role", "scopes", "expiresAt"} or null,
-     "authorization": "Session …" or null, "version": "0.8.0", "inCluster": false, "account": "ada" or null,
+     "authorization": "Session …" or null, "version": "1.2.3", "inCluster": false, "account": "ada" or null,
      "signIn": {"password": true, "registration": "off", "minPasswordCharacters": 12,
                 "singleSignOn": {"label", "url"} or null}}
 

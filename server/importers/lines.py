@@ -93,8 +93,8 @@ class Location:
 @dataclass(frozen=True, slots=True)
 class EventLine:
     """An event to record in the stream with the ID or key `stream`. `size` is its approximate size in bytes. If the
-    line creates the stream, it gets the name `stream_name`. `earlier_content` is what older releases recorded for this
-    line, if that differs: an event with it is this line's too. `is_editable` says that the message or the name of its
+    line creates the stream, it gets the name `stream_name`. `earlier_content` is another text that this line may be
+    stored with: an event with it is this line's too. `is_editable` says that the message or the name of its
     author can change between two exports: the event with its key is this line's, whatever it contains.
 
     `call_form` returns the fields that the event has instead in a tenant that reads calls of tools. It masks them,

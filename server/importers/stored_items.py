@@ -134,7 +134,7 @@ def _compare_version(line: ItemLine, version: Node) -> list[str]:
         if field in ("externalKey", "owner", *_RELATION_FIELDS):
             continue
         value = line.item.get(field, defaults.get(field))
-        # Release 0.1.0 read a date without a time of day in UTC, whatever the time zone of the import.
+        # A date without a time of day may be stored as midnight in UTC, whatever the time zone of the import.
         written_value = line.local_times.get(field, value)
         if not any(_is_equal(field, each, stored.get(name)) for each in (value, written_value)):
             differences.append(field)

@@ -87,7 +87,7 @@ def test_a_large_text_is_still_refused(ann):
 
 def test_messages_of_a_release_are_not_recorded_again(ann):
     history = [say("I live in Porto."), NOTED, show("AAAA"), NOTED]
-    # Release 0.3.0 read no text in either message of the user.
+    # Both messages of the user are stored as if they had no text.
     released = [
         replace(each, text="", call_ids=(), content="") if each.role == "user" else each
         for each in read_messages(history)

@@ -328,7 +328,7 @@ def test_a_history_with_a_later_timestamp_counts_once(mem0, memql_db, is_upgrade
     history, ann = [], memql_db.user("ann")
     for day, payment in zip(DAYS, PAYMENTS, strict=False):
         history += [each | {"id": day} if has_ids else each for each in turn(payment, "OK.")]
-        if is_upgraded and day == DAYS[0]:  # This is what 0.4.0 did.
+        if is_upgraded and day == DAYS[0]:  # The messages are stored with times in their keys.
             ann.add([each | {"time": day} for each in history], metadata={"user_id": "ann"})
         else:
             mem0.add(history, timestamp=day)

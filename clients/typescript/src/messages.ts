@@ -30,7 +30,7 @@ export interface Message {
   readonly author: string | null;
   readonly id: string | null;
   readonly time: string | null;
-  /** The time in a field such as `createdAt`. Unlike `time` it is not part of the key, as in release 0.2.0. */
+  /** The time in a field such as `createdAt`. Unlike `time` it is not part of the key: stored keys lack it. */
   readonly otherTime: string | null;
   /** The IDs of the tool calls that it makes or answers; without a text, also what tells its attachments apart. */
   readonly callIds: readonly string[];
@@ -40,7 +40,7 @@ export interface Message {
    * or a mark such as `[image]` for a message without words.
    */
   readonly content?: string;
-  /** The message as 0.3.0 read it, without transcripts and attachments, if it had another key then. */
+  /** The message without transcripts and attachments, if that has another key, under which it may be stored. */
   readonly earlier?: Message;
   /** Whether it may become a memory, if it says so. */
   readonly consolidate: boolean | undefined;

@@ -159,7 +159,7 @@ def _select_documents(sources: Sequence[Source], plan: SyncPlan, options: ReadOp
                     plan.skipped.add(Skipped(reason, location=source.locate()))
             except RefusedInputError as error:
                 plan.refused += error.to_lines(source.locate())
-    # Of a.md and a.pdf, the note gets the key `a`: release 0.2.0 has imported it into that stream.
+    # Of a.md and a.pdf, the note gets the key `a`: a plain import stores it in that stream.
     return sorted(documents, key=lambda each: (each[1] != "notes", each[0].path))
 
 

@@ -1,8 +1,8 @@
 """Read Markdown and plain text: each note is a stream, and each paragraph an event.
 
-So a note that has grown adds only its new paragraphs, and a search finds a paragraph with those around it. Keys are
-made from the paragraphs as release 0.2.0 split and wrote them. With any other split, such as that of documents,
-importing a note again would duplicate it.
+So a note that has grown adds only its new paragraphs, and a search finds a paragraph with those around it. Stored
+keys are made from the paragraphs as this module splits and writes them. With any other split, such as that of
+documents, importing a note again would duplicate it.
 """
 
 import re
@@ -71,7 +71,7 @@ def read_note(source: Source, options: ReadOptions) -> Iterator[Record]:
 def _split_paragraphs(text: str, visible_lines: Sequence[str | None]) -> Iterator[tuple[Section, str]]:
     """Yield each block, and the text for its key, which has no brackets of links even in inline code. A heading, or a
     line that ends with a colon, stays with the block that follows. Blocks and keys are those of the text as it is
-    written, with what is hidden, so that a note which an earlier release has imported gets no second copies."""
+    written, with what is hidden, so that a note which is stored with its hidden parts gets no second copies."""
     lines, tokens = text.split("\n"), _PARSER.parse(text)
     indexes = [index for index, token in enumerate(tokens) if not token.level and token.map and token.type != "hr"]
     headings, start, parts, key_parts = dict[str, str](), 0, list[str](), list[str]()

@@ -70,7 +70,7 @@ def read_subtitles(source: Source, options: ReadOptions) -> Iterator[Record]:
         yield Notice('it names no speakers, so "I" in it is taken for the owner of the import')
     for turn in turns:
         author = to_author(turn.speaker) or (UNNAMED_SPEAKER if has_speakers else "")
-        # The key has the speaker as the file names them, as in release 0.2.0.
+        # Stored keys have the speaker as the file names them, not the author.
         key = conversation.create_key(turn.text, clean_name(turn.speaker), "", str(turn.start))
         offsets = {"start": turn.start, "end": turn.end}
         yield conversation.create_event(source.locate(turn.line), turn.text, id_=key, author=author, metadata=offsets)

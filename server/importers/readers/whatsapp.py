@@ -85,7 +85,7 @@ class _Message:
 @dataclass(frozen=True, slots=True)
 class _Text:
     """What a person has written. It `is_plain` without a nickname in quotes and a direction mark, and if it has
-    `key_content`, which is what earlier releases read."""
+    `key_content`, which is the text in its stored key."""
 
     line: int
     moment: datetime
@@ -135,7 +135,7 @@ def read_whatsapp(source: Source, options: ReadOptions) -> Iterator[Record]:
             texts.append(result)
     if not texts:
         return
-    # Release 0.2.0 read only the plain messages. Its streams and events must keep their keys.
+    # A chat may be stored with its plain messages alone. Its stream and events must keep their keys.
     first = next((each for each in texts if each.is_plain), texts[0])
     chat = Conversation(
         options.stream or f"whatsapp:{digest_texts(*first.identity)}", options.stream or _find_title(source)

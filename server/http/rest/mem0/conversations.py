@@ -53,7 +53,7 @@ async def _is_taken(connection: AsyncConnection, key: str, ids: Mapping[str, Any
     first_ids = (_read_ids(event.metadata) for event in await _read_first_events(connection, key, 1))
     if not any(each != ids and _to_key(each) == key for each in first_ids):
         return False
-    # 0.4.0 let them share it. Those that did go on there, where their histories are known.
+    # A stored conversation may have the events of several such IDs. These go on there, where their histories are known.
     conditions = [{"path": [name], **({"eq": id_} if id_ else {"isNull": True})} for name, id_ in ids.items()]
     where = {"stream": {"key": key}, "kind": {"eq": "Event"}, "metadata": conditions}
     return not (await connection.execute(_ITEM_IDS, {"where": where, "first": 1}))["result"]["nodes"]
@@ -100,7 +100,7 @@ async def identify_messages(
 
 
 def _restore_times(messages: Sequence[Message], events: Sequence[Item]) -> list[Message]:
-    """Give the messages with IDs the times that are part of their keys, as 0.4.0 recorded them."""
+    """Give the messages with IDs the times that are part of the keys under which they are stored."""
     payloads = [event.message for event in events if event.properties.get("message_id")]
     times = {str(each.get("id")): each.get("time") for each in payloads}
     return [replace(each, time=times.get(each.id)) if each.id and not each.time else each for each in messages]

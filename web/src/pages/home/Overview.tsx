@@ -193,8 +193,8 @@ function Insights({ insights }: { insights: HomeQuery["insights"]["nodes"] }) {
   );
 }
 
-/** The themes and threads with the most memories, each by its title. Those of earlier releases have none until their
- * next update. */
+/** The themes and threads with the most memories, each by its title. One that is stored without a title gets it
+ * at its next update. */
 function Themes({ themes }: { themes: HomeQuery["themes"]["nodes"] }) {
   return (
     <Section title={text.themes}>
