@@ -70,11 +70,6 @@ class OwnTools:
         data = await self._execute(_LIST)
         if not isinstance(data, Refusal):
             return list(data["tools"])
-        if is_unsupported(data):
+        if data.reason is Reason.NOT_FOUND:  # A tenant may only begin with its first write.
             return []
         raise ToolError(str(data))
-
-
-def is_unsupported(refusal: Refusal) -> bool:
-    """A server before 0.7.0 lacks the fields for types, and a tenant may only begin with its first write."""
-    return refusal.problems[0].code == "GRAPHQL_INVALID" or refusal.reason is Reason.NOT_FOUND

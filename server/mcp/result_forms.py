@@ -1,7 +1,7 @@
 """Send a model the text of a result alone, and a program the structured content too.
 
-Some applications give their model the structured content in place of the text. That has everything twice, since
-programs rely on both its `result` and its other fields, and it is not within the `max_tokens` of a search.
+Some applications give their model the structured content in place of the text. That of a search has everything
+twice, in its `result` and in its other fields, and is not within its `max_tokens`.
 """
 
 from collections.abc import Mapping

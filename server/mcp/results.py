@@ -34,10 +34,6 @@ class ComputedLine(Citation):
     query: str = Field(description="The MemQL query that gives it.")
 
 
-class _JsonText(BaseModel):
-    result: str = Field(description="The other fields as JSON, for older programs.", deprecated=True)
-
-
 class SearchResult(BaseModel):
     result: str = Field(description="Profile and hits as text.")
     hits: list[Citation]
@@ -62,21 +58,21 @@ class TasksResult(BaseModel):
     total_count: int
 
 
-class AnswerResult(_JsonText):
+class AnswerResult(BaseModel):
     recorded: Item = Field(description="The answer.")
 
 
-class ShowResult(Item, _JsonText):
+class ShowResult(Item):
     history: list[dict[str, Any]] = []
     sources: list[Item] = []
 
 
-class QueryResult(_JsonText):
+class QueryResult(BaseModel):
     rows: list[dict[str, Any]]
     notes: list[str]
 
 
-class WriteResult(_JsonText):
+class WriteResult(BaseModel):
     """What was written, or the proposal to write it."""
 
     model_config = ConfigDict(extra="allow")
@@ -116,13 +112,6 @@ def to_text_result(context: Mapping[str, Any], fallback: str) -> CallToolResult:
 def to_types_result(summary: str) -> CallToolResult:
     text = describe_types(summary)
     return _create_result({"text": text}, text)
-
-
-def to_result_with_json(fields: Mapping[str, Any]) -> CallToolResult:
-    """Return the result of a tool of 0.1.0, whose structured content was the text alone, under the name `result`."""
-    fields = clean_value(dict(fields))
-    text = to_json(fields)
-    return _create_result({**fields, "result": text}, text)
 
 
 def to_search_result(context: Mapping[str, Any]) -> CallToolResult:

@@ -24,7 +24,7 @@ from server.mcp import analytics
 from server.mcp.hints import describe_refusal, reword
 from server.mcp.idempotency_keys import add_idempotency_key, note_idempotency_key
 from server.mcp.messages import Message, ToolOutput
-from server.mcp.own_tools import Executor, OwnTools, is_unsupported
+from server.mcp.own_tools import Executor, OwnTools
 from server.mcp.result_forms import ResultForms
 from server.mcp.results import (
     AnswerResult,
@@ -41,7 +41,6 @@ from server.mcp.results import (
     to_json,
     to_profile_result,
     to_result,
-    to_result_with_json,
     to_search_result,
     to_text_result,
     to_types_result,
@@ -243,15 +242,9 @@ def create_mcp_server(
             str | None, Field(description="ID or name of an entity whose profile to begin with instead.")
         ] = None,
     ) -> Annotated[CallToolResult, SearchResult]:
-        input_ = {"text": text, "kinds": kinds, "minRelevance": min_relevance}
+        input_ = {"text": text, "kinds": kinds, "minRelevance": min_relevance, "includeNodes": True}
         entity = parse_reference(profile_of).model_dump(exclude_none=True) if profile_of else None
-        variables = {"maxTokens": max_tokens, "profile": profile, "profileOf": entity}
-        try:
-            data = await request(_SEARCH, input={**input_, "includeNodes": True}, **variables)
-        except ToolError as error:
-            if "includeNodes" not in str(error):
-                raise
-            data = await request(_SEARCH, input=input_, **variables)  # The server is older than 0.7.0.
+        data = await request(_SEARCH, input=input_, maxTokens=max_tokens, profile=profile, profileOf=entity)
         return to_search_result(data["promptContext"])
 
     @server.tool(annotations=reads)
@@ -309,7 +302,7 @@ def create_mcp_server(
     ) -> Annotated[CallToolResult, ShowResult]:
         """Show an item with its earlier versions, its relations, the events that it came from, and the answers that
         relied on it. An entity begins with its profile, and its relations lead to all facts about it."""
-        return to_result_with_json(await read_item(item))
+        return to_result(await read_item(item))
 
     @server.tool(annotations=reads, description=TOOLS["query"].description)
     async def query(
@@ -327,14 +320,14 @@ def create_mcp_server(
         notes = list(map(reword, answer["notices"]))
         if rows and data["grants"]["totalCount"]:
             notes.append(SHARED_NOTE)
-        return to_result_with_json({"rows": rows, "notes": notes})
+        return to_result({"rows": rows, "notes": notes})
 
     @server.tool(name=TYPES_TOOL_NAME, annotations=reads, description=TYPES_TOOL.description)
     async def describe_types() -> Annotated[CallToolResult, TypesResult]:
         data = await execute("{ typeSummary }")
         if not isinstance(data, Refusal):
             return to_types_result(data["typeSummary"])
-        if is_unsupported(data):
+        if data.reason is Reason.NOT_FOUND:  # A tenant may only begin with its first write.
             return to_types_result("")
         raise ToolError(describe_refusal(data))
 
@@ -359,7 +352,7 @@ def create_mcp_server(
         """Record what was said or done. Memories, facts and tasks are derived from it."""
         inputs = [event.to_event() for event in events]
         input_ = {"stream": {"key": stream}, "events": inputs} | without_none(consolidateStream=consolidate_stream)
-        return to_result_with_json(await mutate("recordEvents", "... on RecordEventsPayload { events { id } }", input_))
+        return to_result(await mutate("recordEvents", "... on RecordEventsPayload { events { id } }", input_))
 
     @server.tool(
         annotations=adds, description=f"{TOOLS['remember'].description} Use `record_events` for what somebody said."
@@ -371,7 +364,7 @@ def create_mcp_server(
     ) -> Annotated[CallToolResult, WriteResult]:
         links = [{"kind": "DERIVED_FROM", "target": {"id": source}} for source in sources or []]
         input_ = {"text": text, "importance": importance, "links": links}
-        return to_result_with_json(await mutate("remember", "... on RememberPayload { memory { id } }", input_))
+        return to_result(await mutate("remember", "... on RememberPayload { memory { id } }", input_))
 
     @server.tool(annotations=adds)
     async def remember_task(
@@ -388,14 +381,14 @@ def create_mcp_server(
             "assignee": assignee,
             "dependsOn": [{"id": id_} for id_ in depends_on or []],
         }
-        return to_result_with_json(await mutate("rememberTask", "... on RememberTaskPayload { task { id } }", input_))
+        return to_result(await mutate("rememberTask", "... on RememberTaskPayload { task { id } }", input_))
 
     async def write_directly(mutation: str, selection: str, input_: Mapping[str, Any]) -> CallToolResult:
         """Run a mutation that can't be proposed."""
         payload = await write(mutation, selection, input_)
         if isinstance(payload, Refusal):
             raise ToolError(describe_refusal(payload))
-        return to_result_with_json(shorten(payload))
+        return to_result(shorten(payload))
 
     @server.tool(annotations=adds)
     async def record_answer(
@@ -428,9 +421,7 @@ def create_mcp_server(
     ) -> Annotated[CallToolResult, WriteResult]:
         """Correct an item, such as the text of a memory. The earlier version stays in its history."""
         input_ = {"id": item, "set": properties, "reason": reason}
-        return to_result_with_json(
-            await mutate("correctItem", f"... on CorrectItemPayload {{ item {{ {_ITEM} }} }}", input_)
-        )
+        return to_result(await mutate("correctItem", f"... on CorrectItemPayload {{ item {{ {_ITEM} }} }}", input_))
 
     @server.tool(annotations=changes, description=TOOLS["forget"].description)
     async def forget(
@@ -443,7 +434,7 @@ def create_mcp_server(
         result = await mutate("forgetItem", selection, input_)
         if "proposal" not in result:  # Programs read these lists without asking whether they are there.
             result["item"] = {"restatements": [], "echoes": [], **result.get("item", {})}
-        return to_result_with_json(result)
+        return to_result(result)
 
     @server.tool(annotations=changes, description=TOOLS["pin"].description)
     async def pin(
@@ -451,7 +442,7 @@ def create_mcp_server(
     ) -> Annotated[CallToolResult, WriteResult]:
         if await must_propose():
             input_ = {"id": item, "set": {"pinned": pinned}, "reason": "Pin it" if pinned else "Unpin it"}
-            return to_result_with_json(await mutate("correctItem", "... on CorrectItemPayload { position }", input_))
+            return to_result(await mutate("correctItem", "... on CorrectItemPayload { position }", input_))
         return await write_directly("pinItem", "... on PinItemPayload { position }", {"id": item, "pinned": pinned})
 
     @server.resource("memql://items/{item}", name="read_item", title="Item", mime_type="application/json")

@@ -6,8 +6,8 @@ from typing import Any
 from mcp.server.context import CallNext, HandlerResult, ServerRequestContext
 
 from memql.client.tool_calls import describe_types
-from memql.errors import Refusal
-from server.mcp.own_tools import Executor, OwnTools, is_unsupported
+from memql.errors import Reason, Refusal
+from server.mcp.own_tools import Executor, OwnTools
 
 MAX_INSTRUCTION_CHARACTERS = 2_048
 """Claude Code cuts off the rest."""
@@ -28,7 +28,8 @@ class TypeInstructions:
         if result is None or ctx.method not in ("initialize", "server/discover"):
             return result
         data = await self._execute("{ typeSummary }")
-        if isinstance(data, Refusal) and not is_unsupported(data):
+        # A tenant may only begin with its first write.
+        if isinstance(data, Refusal) and data.reason is not Reason.NOT_FOUND:
             # An application whose handshake fails offers no tool at all.
             logging.getLogger("mcp").warning("the instructions lack the types: %s", data)
         if isinstance(data, Refusal) or not data["typeSummary"]:

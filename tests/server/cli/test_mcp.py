@@ -44,7 +44,8 @@ class Application:
     async def _call(self, tool: str, arguments: dict[str, Any]) -> tuple[str, bool]:
         result = await self.client.call_tool(tool, arguments)
         assert isinstance(result.content[0], TextContent)
-        assert result.is_error or result.structured_content["result"] == result.content[0].text, "as in 0.1.0"
+        if not result.is_error:
+            assert result.structured_content.get("result") == (result.content[0].text if tool == "search" else None)
         return result.content[0].text, bool(result.is_error)
 
 

@@ -159,7 +159,7 @@ async def test_concurrent_callers_have_their_own_rights(admin):
     users = {"u1": "auto", "u2": "auto", "u3": "legacy", "u4": "legacy"}
     assert await asyncio.gather(*(remember_and_list(*each) for each in users.items())) == [{name} for name in users]
     async with connect(admin, create_key(admin, "crawler", "CONTRIBUTOR")) as model:
-        assert list(await model.call("remember", text="Refunds are instant")) == ["proposal", "note", "result"]
+        assert list(await model.call("remember", text="Refunds are instant")) == ["proposal", "note"]
     async with connect(admin, create_key(admin, "viewer", "READER")) as model:
         assert "FORBIDDEN" in await model.fail("remember", text="Refunds are instant")
     assert not admin.query("MATCH (m:Memory) WHERE m.text STARTS WITH 'Refunds' RETURN m")
