@@ -52,11 +52,6 @@ def parse_refusal(response: Mapping[str, Any]) -> Refusal | None:
     return Refusal(reason, tuple(map(to_problem, response["problems"])), is_temporary=response.get("retryable", False))
 
 
-def is_unknown_field(refusal: Refusal) -> bool:
-    """Return whether an operation was refused because it has a field of a later release than the server's."""
-    return any("Cannot query field" in problem.message for problem in refusal.problems)
-
-
 def parse_errors(errors: Sequence[Mapping[str, Any]]) -> Refusal:
     """Return the refusal that the `errors` of a response stand for."""
     problems: list[Problem] = []

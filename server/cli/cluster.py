@@ -23,7 +23,7 @@ STATUS_QUERY = """{
     problems { message hint isCritical }
   }
 }"""
-TENANTS_QUERY = "{ cluster { tenants { name shard node pinnedNode } } }"
+TENANTS_QUERY = "{ cluster { tenants { name tenant partition shard node pinnedNode } } }"
 EXIT_CODES = {"SOUND": 0, "DEGRADED": 1, "UNAVAILABLE": 2}
 REFRESH_SECONDS = 2.0
 POLL_SECONDS = 0.25
@@ -129,15 +129,11 @@ def list_tenants(connection: ConnectionOptions, output_format: FormatOption = "t
 
     [bold]memql cluster tenants[/bold]
     """
-    from engine.tenant.partitions.journals import label_journals
-
     journals = _fetch_tenants(connection)
-    labels = label_journals([it["name"] for it in journals])  # A server of an older release has no such fields.
-    columns = ("tenant", "partition") if any(partition for _, partition in labels.values()) else ("tenant",)
+    columns = ("tenant", "partition") if any(journal["partition"] for journal in journals) else ("tenant",)
     rows = [
-        dict(zip(columns, labels[it["name"]], strict=False))
-        | {"shard": it["shard"], "node": it["node"], "pinned to": it["pinnedNode"]}
-        for it in journals
+        {name: journal[name] for name in (*columns, "shard", "node")} | {"pinned to": journal["pinnedNode"]}
+        for journal in journals
     ]
     print_rows(rows, output_format)
 

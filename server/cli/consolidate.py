@@ -107,7 +107,7 @@ async def _consolidate(
             remaining_calls = max(max_model_calls - progress.model_calls, 0)
             input_ = {"after": progress.last_event, "dryRun": dry_run, "maxModelCalls": remaining_calls}
             input_["onlyTypes"] = only_types
-            payload = await _read_next_events(client, input_)
+            payload = await client.mutate("consolidate", SELECTION, input_)
             if not isinstance(payload, dict):
                 progress.refusal = payload
                 return progress
@@ -116,7 +116,7 @@ async def _consolidate(
             progress.remaining_count = payload["remainingCount"]
             progress.model_calls += payload["modelCalls"]
             progress.claim_count += payload["claimCount"]
-            progress.tool_call_count += payload.get("toolCallCount") or 0
+            progress.tool_call_count += payload["toolCallCount"]
             progress.rejections.update(
                 {f"{each['reason']}: {each['description']}": each["count"] for each in payload["rejectedFacts"]}
             )
@@ -124,12 +124,3 @@ async def _consolidate(
             on_progress(progress.event_count, progress.event_count + payload["remainingCount"])
             if not payload["remainingCount"]:
                 return progress
-
-
-async def _read_next_events(client: Client, input_: dict[str, Any]) -> dict[str, Any] | Refusal:
-    payload = await client.mutate("consolidate", SELECTION, input_)
-    if isinstance(payload, dict) or "toolCallCount" not in payload.problems[0].message:
-        return payload
-
-    # The server is older than 0.8.0, and has refused the document before it did anything.
-    return await client.mutate("consolidate", SELECTION.replace(" toolCallCount", ""), input_)

@@ -37,18 +37,16 @@ PREVIEW_QUERY = f"""
         }}
     }}
 """
-_FRAGMENTS_FIELD = "mayLeaveFragments"
-"""Servers before 0.5.0 don't have it."""
 ERASE_MUTATION = f"""
     mutation ($input: EraseInput!) {{
         answer: erase(input: $input) {{
             __typename ... on Error {{ problems {{ code message place hint }} }}
-            ... on ErasePayload {{ position ids unpurgedPlaces {_FRAGMENTS_FIELD} remaining {{ {PREVIEW_FIELDS} }} }}
+            ... on ErasePayload {{ position ids unpurgedPlaces mayLeaveFragments remaining {{ {PREVIEW_FIELDS} }} }}
         }}
     }}
 """
 SIGNED_ERASE_MUTATION = ERASE_MUTATION.replace("unpurgedPlaces", "unpurgedPlaces signedReceipt")
-"""Servers before 0.3.0 don't have that field."""
+"""The server signs a receipt only if it is selected."""
 
 EFFECT_COLUMNS = ("outcome", "reason", "kind", "id", "who", "text", "origin", "loses")
 COUNT_COLUMNS = ("outcome", "kind", "items")
@@ -184,8 +182,6 @@ async def _erase_all(
     mutation = SIGNED_ERASE_MUTATION if receipt else ERASE_MUTATION
     while True:
         response = await client.execute(mutation, input=input_)
-        if isinstance(response, Refusal) and _FRAGMENTS_FIELD in str(response):
-            response = await client.execute(mutation.replace(_FRAGMENTS_FIELD, ""), input=input_)
         if isinstance(response, Refusal):
             return response
         payload = response["answer"]
@@ -196,7 +192,7 @@ async def _erase_all(
             _append_text(receipt, f"{payload['signedReceipt']}\n")
         erasure.position, erasure.remaining = payload["position"], payload["remaining"]
         erasure.unpurged_places = payload["unpurgedPlaces"]
-        erasure.may_leave_fragments = payload.get(_FRAGMENTS_FIELD, False)
+        erasure.may_leave_fragments = payload["mayLeaveFragments"]
         if erasure.remaining["isEmpty"] or not payload["ids"]:
             return erasure
 

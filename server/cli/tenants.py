@@ -47,12 +47,15 @@ def list_tenants(connection: ConnectionOptions, output_format: FormatOption = "t
 
     async def request(client: Client) -> list[dict[str, Any]] | Refusal:
         response = await client.execute("{ tenants { tenant: name position bytes partitions } }")
-        if not (isinstance(response, dict) and any(each["partitions"] for each in response["tenants"])):
-            response = await client.execute("{ tenants { tenant: name position bytes } }")  # as in earlier releases
         return response["tenants"] if isinstance(response, dict) else response
 
     rows = connection.run("tenants list", request)
-    print_rows([{**row, "bytes": int(row["bytes"])} for row in rows], output_format)
+    has_partitions = any(row["partitions"] for row in rows)
+    for row in rows:
+        row["bytes"] = int(row["bytes"])
+        if not has_partitions:
+            del row["partitions"]
+    print_rows(rows, output_format)
 
 
 def create_tenant(

@@ -43,7 +43,7 @@ class PeerCalls:
             message, hint = "the connection to a partition ended", "retry with the same idempotency key"
             raise RefusedError(unavailable("OUTCOME_UNKNOWN", message, hint, is_temporary=True)) from None
         if response and response.status != 200:
-            raise TimeoutError  # It has failed, or has a release without partitions.
+            raise TimeoutError  # It has failed.
         return response and response.content
 
     async def is_peer(self, request: Request) -> bool:

@@ -158,7 +158,7 @@ class LineRecorder:
     """For a stream with calls, the key of its last event before the import; None once that line has been passed."""
 
     async def reads_calls(self) -> bool:
-        """Return whether the tenant reads calls of tools. An older server doesn't."""
+        """Return whether the tenant reads calls of tools."""
         if self._reads_calls is None:
             response = await self.client.execute(CALLS_QUERY)
             if isinstance(response, dict):
@@ -563,9 +563,9 @@ def _to_other_form(line: EventLine) -> EventLine:
 
 
 def _with_earlier_content(line: EventLine) -> EventLine:
-    """Return a line as an earlier release has sent it. Its key is taken, so the server only compares it."""
+    """Return a line with its `earlier_content`. Its key is taken, so the server only compares it."""
     event = {**line.event, "content": line.earlier_content or line.event["content"]}
-    if line.earlier_content and event.get("role") == documents.DOCUMENT_ROLE:  # Notes had no role in 0.2.0.
+    if line.earlier_content and event.get("role") == documents.DOCUMENT_ROLE:  # Such notes are stored without one.
         del event["role"]
     return replace(line, event=event, earlier_content="")
 

@@ -10,7 +10,6 @@ from rich.text import Text
 
 from memql.errors import Refusal
 from server.cli.connection import Client
-from server.cli.consolidation import show_consolidation
 from server.cli.output import print_note
 
 T = TypeVar("T")
@@ -41,9 +40,7 @@ async def show_document_progress[T](client: Client, request: Awaitable[T]) -> T:
                 print_note(text)
     finally:
         status.stop()
-
-    # A server from before 0.8.0 only counts its events.
-    return await show_consolidation(client.execute, task)
+    return await task
 
 
 async def print_remaining_work(client: Client, *, is_large: bool) -> None:

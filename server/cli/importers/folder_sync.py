@@ -19,8 +19,6 @@ from server.cli.output import OutputFormat, create_progress_bar, print_note, pri
 from server.documents.sync.broken_links import FileLink, list_broken_links
 from server.documents.sync.plan import SyncPlan, plan_sync
 from server.documents.sync.stored_documents import (
-    ALWAYS_QUERY,
-    DOCUMENTS_QUERY,
     REMOVED_QUERY,
     StoredDocument,
     check_not_moved,
@@ -42,7 +40,7 @@ PRINTED_LINKS = 20
 MAX_RECHECKED_FILES = 500
 """Files of an unchanged folder whose links are checked again by default. For that, the server reads all their text."""
 RESPONSE_SECONDS = 1_800.0
-"""Timeout for a response. The largest document takes minutes on busy cores, or if an earlier release embeds it."""
+"""Timeout for a response. The largest document takes minutes on busy cores."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -119,14 +117,13 @@ class FolderSync:
         owner = self.options.owner or await find_principal(client)
         if isinstance(owner, Refusal):
             raise ImportAbortedError(owner)
-        query = DOCUMENTS_QUERY if self.always is None else ALWAYS_QUERY
-        documents = await list_documents(client, query, owner=owner)
+        documents = await list_documents(client, owner=owner)
         domain = choose_domain(documents, collection, self.domain)
         is_shared = domain == "ORGANIZATION" and not self.options.owner
         if is_shared:  # A colleague may have synced the folder before.
             own_count = sum(each.domain == domain for each in documents)
             if not own_count or await count_documents(client, domain) != own_count:
-                shared = await list_documents(client, query, domain=domain)
+                shared = await list_documents(client, domain=domain)
                 documents += [each for each in shared if each.owner != owner]
         removed = await list_documents(client, REMOVED_QUERY, domain=domain, **({} if is_shared else {"owner": owner}))
         own, removed = (

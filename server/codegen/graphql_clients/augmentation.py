@@ -12,7 +12,6 @@ from typing import TypeVar
 from graphql import (
     ArgumentNode,
     DocumentNode,
-    ExecutableDefinitionNode,
     FieldNode,
     FragmentDefinitionNode,
     FragmentSpreadNode,
@@ -97,13 +96,7 @@ class AugmentedOperations:
                     used[name] = self.fragments[name]
                     pending.append(self.fragments[name])
         definitions = (operation.node, *(used[name] for name in sorted(used)))
-        return print_ast(DocumentNode(definitions=tuple(map(_remove_descriptions, definitions))))
-
-
-def _remove_descriptions(definition: ExecutableDefinitionNode) -> ExecutableDefinitionNode:
-    """Remove descriptions, which older servers can't parse."""
-    variables = tuple(replace(each, description=None) for each in definition.variable_definitions or ())
-    return replace(definition, description=None, variable_definitions=variables)
+        return print_ast(DocumentNode(definitions=definitions))
 
 
 def _spread_names(definition: Node) -> list[str]:

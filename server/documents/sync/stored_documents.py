@@ -19,14 +19,12 @@ _SIZE_CODES = ("LIMIT_EXCEEDED", "COST_EXCEEDED")
 DOCUMENTS_QUERY = """
     query ($owner: String, $domain: Domain, $first: Int, $after: String) {
         documents(owner: $owner, domain: $domain, first: $first, after: $after) {
-            nodes { key title owner domain source collection digest }
+            nodes { key title owner domain source collection digest always }
             pageInfo { hasNextPage endCursor }
         }
     }
 """
 REMOVED_QUERY = DOCUMENTS_QUERY.replace("documents(", "documents(removed: true, ")
-ALWAYS_QUERY = DOCUMENTS_QUERY.replace("digest", "digest always")
-"""Servers have this field from 0.8.0."""
 COUNT_QUERY = "query ($domain: Domain) { documents(domain: $domain, first: 1) { totalCount } }"
 SECTIONS_QUERY = """
     query ($key: String, $owner: String) {
@@ -46,7 +44,7 @@ class StoredDocument:
     source: str | None
     collection: str | None
     digest: str | None
-    always: bool | None = None
+    always: bool
 
     @property
     def is_synced(self) -> bool:

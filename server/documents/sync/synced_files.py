@@ -40,7 +40,7 @@ class SyncedFiles:
         try:
             return [each for each in await list_documents(self._client, **filters) if each.is_synced]
         except ImportAbortedError:
-            return []  # The key may only write, or the server is of a release without documents.
+            return []  # The key may only write.
 
 
 def _compare_files(input_file: InputFile, documents: Mapping[str, list[StoredDocument]]) -> Iterator[tuple[str, bool]]:

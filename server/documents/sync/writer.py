@@ -10,7 +10,7 @@ from typing import Any, Literal
 from memql.errors import Reason, Refusal
 from server.documents.reading import Document, read_document
 from server.documents.sync.plan import ChangedFile, SyncPlan, digest_file
-from server.documents.sync.puts import REMOVE_MUTATION, DocumentPuts, Result, send_mutation
+from server.documents.sync.puts import REMOVE_MUTATION, Result, put_documents, send_mutation
 from server.documents.sync.stored_documents import StoredDocument
 from server.graphql_calls import GraphQLClient
 from server.importers.conversations import MAX_TITLE_CHARACTERS
@@ -76,10 +76,6 @@ class SyncWriter:
     """The new text, as far as it is known: that of new files counts from the start, and that of others once put."""
     _emptied: list[StoredDocument] = field(default_factory=list)
     """The documents whose files have no text anymore."""
-    _puts: DocumentPuts = field(init=False)
-
-    def __post_init__(self) -> None:
-        self._puts = DocumentPuts(self.client)
 
     @property
     def is_large(self) -> bool:
@@ -191,7 +187,8 @@ class SyncWriter:
             self._count_change(document, result, "changed")
 
     async def _put(self, inputs: Sequence[tuple[Mapping[str, Any], str]]) -> list[Result]:
-        return await self._puts.send([self._complete_input(*each) for each in inputs], in_background=self.is_large)
+        documents = [self._complete_input(input_, key) for input_, key in inputs]
+        return await put_documents(self.client, documents, in_background=self.is_large)
 
     def _complete_input(self, input_: Mapping[str, Any], key: str) -> dict[str, Any]:
         target = self.target
@@ -249,7 +246,10 @@ def _to_input(document: Document) -> dict[str, Any]:
 
 def _to_section_input(section: Section) -> dict[str, Any]:
     links = [{"target": it.target, "start": it.start, "end": it.end, "isWiki": it.is_wiki} for it in section.links]
-    fields = {"text": section.text, "headings": section.headings, "page": section.page}
-    # A server of an earlier release takes the sections that need neither.
-    additions = {"links": links, "headingMarkup": section.heading_markup}
-    return fields | {name: value for name, value in additions.items() if value}
+    return {
+        "text": section.text,
+        "headings": section.headings,
+        "headingMarkup": section.heading_markup,
+        "page": section.page,
+        "links": links,
+    }

@@ -194,7 +194,7 @@ def test_generator_completes_operations() -> None:
 
 @pytest.mark.slow
 def test_comment_of_operation_documents_its_method(tmp_path: Path) -> None:
-    """Comments and descriptions of operations and variables become documentation. They are not sent to the server.
+    """Comments and descriptions of operations and variables become documentation.
     Without them, a method has the descriptions of the schema."""
     operations = """
 # A comment of the file.
@@ -214,7 +214,6 @@ mutation Forget($id: ID!) { forgetItem(input: {id: $id}) { ... on ForgetItemPayl
     assert '"""Forgets an item, and what' in files["client.py"]
     assert "that tell it.\n\n        `id`: " in files["client.py"]
     assert '        """One memory.\n\n        `id`: Its id.\n        """\n' in files["client.py"]
-    assert "One memory" not in files["documents.json"]
     assert "A comment of the file" not in files["client.py"]
     files = write_client(tmp_path, "--lang", "ts", operations=operations)
     assert "/** One memory. */" in files["client.ts"]

@@ -1,22 +1,16 @@
 """A sync sends its files in batches, and a large one leaves its vectors to the background."""
 
-import asyncio
 import itertools
 import json
 import threading
-from pathlib import Path
 
 import pytest
-from graphql import build_schema, parse, validate
 from typer.testing import CliRunner
 
-from server.cli.connection import connect_to_url
 from server.cli.importers import folder_sync
 from server.cli.main import app
 from server.cli.options import ExitCode
 from server.documents.sync import writer
-from server.graphql_calls import parse_errors
-from server.importers.sources import ReadOptions
 from tests.harness.embedding_api import WIDTH, serve_api, valid_response
 from tests.harness.servers.server_process import ServerProcess
 from tests.harness.waiting import MAX_SECONDS
@@ -143,27 +137,6 @@ def test_links_of_a_large_unchanged_folder_are_checked_on_request(server, tenant
     assert "links that lead nowhere: 3" in sync(server, tenant, tmp_path).stderr
     assert "the links were not checked again" in sync(server, tenant, tmp_path).stderr
     assert "links that lead nowhere: 3" in sync(server, tenant, tmp_path, "--links").stderr
-
-
-def test_sync_works_with_the_schema_of_an_earlier_release(server, tenant, tmp_path, monkeypatch):
-    monkeypatch.setattr(writer, "FOREGROUND_CHARACTERS", 0)
-    schema = build_schema((Path(__file__).parents[2] / "releases/0.7.0/schema.graphql").read_text())
-    write_pages(tmp_path, 3)
-
-    async def run():
-        async with connect_to_url(server.url, tenant) as client:
-            execute = client.execute
-
-            async def execute_as_before(document, /, **variables):
-                if errors := validate(schema, parse(document)):
-                    return parse_errors([error.formatted for error in errors])
-                assert "background" not in variables.get("input", {})
-                return await execute(document, **variables)
-
-            client.execute = execute_as_before
-            return await folder_sync.FolderSync(tmp_path, ReadOptions()).run(client)
-
-    assert asyncio.run(run())["added"] == 3
 
 
 def test_killed_server_keeps_what_it_has_acknowledged(server, tenant, tmp_path, monkeypatch):
