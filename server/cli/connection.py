@@ -122,6 +122,8 @@ class Client:
         self._position = max(self._position, response.get("extensions", {}).get("position", 0))
         self.last_partition = response.get("extensions", {}).get("partition")
         data = read_data(response)
+        if isinstance(data, Refusal):
+            return await self._check_version(data)
         return self._not_memql() if data is None else data
 
     async def mutate(self, mutation: str, selection: str, input_: Mapping[str, Any]) -> dict[str, Any] | Refusal:
@@ -144,6 +146,18 @@ class Client:
     async def health(self) -> dict[str, Any] | Refusal:
         """Return the body of `/readyz`, whether or not the server is ready."""
         return await self._fetch("GET", "/readyz")
+
+    async def _check_version(self, refusal: Refusal) -> Refusal:
+        """Return the `refusal` of a request, or one that says that the server is too old if that explains it."""
+        from memql.client.core.protocol import INVALID_REQUEST_CODE, VERSION_PATH, find_version_problem
+
+        first_problem = refusal.problems[0]
+        if first_problem.code != INVALID_REQUEST_CODE:
+            return refusal
+
+        health = await self._fetch("GET", VERSION_PATH)
+        problem = find_version_problem(health, self.url, first_problem.message)
+        return unavailable(problem.code, problem.message, problem.hint) if problem else refusal
 
     async def _fetch(self, method: str, path: str, **options: Any) -> dict[str, Any] | Refusal:
         try:

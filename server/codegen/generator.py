@@ -16,6 +16,7 @@ from graphql import DocumentNode, GraphQLSchema, validate
 from memql.catalog.catalog import Catalog
 from memql.errors import Problem
 from memql.statement_files.statements import check_statements, split_statements
+from server import __version__
 from server.codegen.graphql_clients import python as client_python
 from server.codegen.graphql_clients import typescript as client_typescript
 from server.codegen.graphql_clients.augmentation import AugmentedOperations, augment_operations
@@ -96,7 +97,11 @@ def _copy_templates(names: Collection[str], language: Language) -> dict[str, str
         files("memql.client.core") if language == "python" else files("server.codegen") / "templates" / "typescript"
     )
     header = _header(language, {})
-    copies = {"py.typed": ""} if language == "python" else {}
+    if language == "python":
+        copies = {"py.typed": "", "client_version.py": f'{header}CLIENT_VERSION = "{__version__}"\n'}
+    else:
+        copies = {"client_version.ts": f'{header}export const CLIENT_VERSION = "{__version__}";\n'}
+
     for name in names:
         text = (folder / name).read_text("utf-8")
         copies[name] = header + remove_markers(text)

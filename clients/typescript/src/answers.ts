@@ -51,16 +51,9 @@ export interface AnswerQuery {
 
 type QueryJson = Omit<AnswerQuery, "rows"> & { columns: string[]; rows: Json[][] };
 
-/** It is read from a property, since a server before 0.7.0 would refuse the field `executedQuery`. */
-function parseQuery(value: Json | undefined): AnswerQuery | null {
-  if (typeof value !== "string") return null;
-  try {
-    const { text, label, columns, rows, truncated } = JSON.parse(value) as QueryJson;
-    const toMap = (row: Json[]) => Object.fromEntries(columns.map((name, at) => [name, row[at] ?? null]));
-    return { text, label, rows: rows.map(toMap), truncated };
-  } catch {
-    return null; // The property is the application's own.
-  }
+function parseQuery({ text, label, columns, rows, truncated }: QueryJson): AnswerQuery {
+  const toMap = (row: Json[]) => Object.fromEntries(columns.map((name, at) => [name, row[at] ?? null]));
+  return { text, label, rows: rows.map(toMap), truncated };
 }
 
 /** What an agent has answered. */
@@ -99,7 +92,7 @@ export interface AnswerJson {
   readonly validFrom: DateTime;
   readonly feedback: string | null;
   readonly outdated: boolean;
-  readonly properties: Readonly<Record<string, Json>> | null;
+  readonly executedQuery: QueryJson | null;
   readonly stream: { readonly externalKey: string | null } | null;
   readonly givenItems: readonly {
     label: string | null;
@@ -116,7 +109,7 @@ export function parseAnswer({
   validFrom,
   feedback,
   outdated,
-  properties,
+  executedQuery,
   stream,
   givenItems,
 }: AnswerJson): Answer {
@@ -126,7 +119,7 @@ export function parseAnswer({
     item: parseItem(item),
     change: (change?.toLowerCase() ?? null) as AnswerSource["change"],
   }));
-  const query = parseQuery(properties?.executed_query);
+  const query = executedQuery && parseQuery(executedQuery);
   return {
     id,
     text: content ?? "",

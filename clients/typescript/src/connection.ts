@@ -11,7 +11,6 @@ import type { Operation, Variables } from "./core/protocol.js";
 import { Transport } from "./core/transport.js";
 import type { ClientOptions, RequestOptions } from "./core/transport.js";
 import { operations } from "./operations.js";
-import type { Query } from "./operations.js";
 import { findUnknownOptions } from "./options.js";
 import { addArguments } from "./variables.js";
 
@@ -66,7 +65,7 @@ export class Connection {
     this.transport = new Transport(url, options);
     this.headers = options.headers;
     // Also with an administrator's key, as under `open`, a user changes only their own items. A page has no such key,
-    // and a server of 0.2.0 would not allow it the header.
+    // and a gateway of another origin may allow only the headers that it knows.
     const headers = { ...options.headers, "x-memql-end-user": "true" };
     this.userTransport = globalThis.location ? this.transport : new Transport(url, { ...options, headers });
     this.userHeaders = globalThis.location ? options.headers : headers;
@@ -123,17 +122,9 @@ export class Connection {
   }
 
   /** Runs an operation, and returns its field `result`. */
-  async execute<T>(operation: Query, variables: object): Promise<T> {
-    const { text, newerSelection } = operation;
-    try {
-      return (await this.query<{ result: T }>(operation, variables)).result;
-    } catch (error) {
-      // This isn't remembered, since the next request may reach a node that is upgraded.
-      const isUnknown = error instanceof OperationError && error.message.includes("Cannot query field");
-      if (!(isUnknown && text && newerSelection)) throw error;
-      const older = { ...operation, text: text.replace(newerSelection, "") };
-      return (await this.query<{ result: T }>(older, variables)).result;
-    }
+  async execute<T>(operation: Operation, variables: object): Promise<T> {
+    const data = await this.query<{ result: T }>(operation, variables);
+    return data.result;
   }
 
   async *subscribe<T>(
@@ -207,11 +198,8 @@ export class Connection {
     try {
       await this.execute(operations.setTimeZone, { input: { timeZone } });
     } catch (error) {
-      if (error instanceof ForbiddenError) {
-        this.warnOnce("`timeZone` is ignored, since this key may not write: the stored zone counts");
-      } else if (error instanceof OperationError && error.message.includes("SetTimeZoneInput")) {
-        this.warnOnce("the server ignores `timeZone`: upgrade it");
-      } else throw error;
+      if (!(error instanceof ForbiddenError)) throw error;
+      this.warnOnce("`timeZone` is ignored, since this key may not write: the stored zone counts");
     }
     this.unsentTimeZone = undefined;
   }

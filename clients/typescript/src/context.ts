@@ -2,8 +2,6 @@
 
 import { recordAnswer } from "./answers.js";
 import type { Connection } from "./connection.js";
-import { OperationError } from "./core/errors.js";
-import type { Variables } from "./core/protocol.js";
 import { describeFailure } from "./failed_calls.js";
 import { readRecentTurns, readText, replaceSurrogates } from "./messages.js";
 import type { Messages } from "./messages.js";
@@ -65,18 +63,30 @@ export async function readContext(
   options: ContextOptions,
 ): Promise<Context> {
   const { maxTokens = 1000, where, profile = true, weights, arbitrate, minRelevance } = options;
-  const input = { text: question, where: where && toFilter(where), weights, arbitrate, minRelevance };
-  const request = (conversation?: { key: string }) =>
-    requestContext(connection, question, { input: { ...input, conversation }, maxTokens, profile }, options);
+  const conversation = options.conversation ? { key: options.conversation } : undefined;
+  const input = {
+    text: question,
+    where: where && toFilter(where),
+    weights,
+    arbitrate,
+    minRelevance,
+    conversation,
+  };
+  const now = typeof options.now === "string" ? options.now : options.now?.toISOString();
+  const recentTurns = readRecentTurns(options.recentTurns, question);
+  const variables = { input, maxTokens, profile, now: now || undefined, recentTurns };
 
-  const key = options.conversation;
-  const result = await request(key ? { key } : undefined).catch((error: unknown) => {
-    // A server without this field has no fiction.
-    if (error instanceof OperationError && error.message.includes("'conversation' is not defined"))
-      return request();
-    throw error;
-  });
-  return toContext(connection, question, result);
+  const expected = [options.expected ?? []]
+    .flat()
+    .map((item) => (typeof item === "string" ? { id: item } : item));
+  const result =
+    options.explain || expected.length > 0
+      ? await connection.readFiltered<ContextJson>(operations.explainedContext, { ...variables, expected })
+      : await connection.readFiltered<ContextJson>(operations.context, variables);
+
+  // With `now`, the text begins with the day. That alone isn't worth a prompt.
+  const hasOnlyDay = now && result.givenItems.length === 0 && !result.text.includes("\n");
+  return toContext(connection, question, hasOnlyDay ? { ...result, text: "", tokens: 0 } : result);
 }
 
 /** Returns the lessons for a `call` that has failed. */
@@ -107,36 +117,6 @@ export function readQuestion(question: Question, connection: Connection): string
   throw new TypeError(
     `\`question\` is a text, or content parts such as ${example}; of a message, pass its \`content\``,
   );
-}
-
-/** Sends the simplest operation that serves the `options`, since an older server lacks the others. */
-async function requestContext(
-  connection: Connection,
-  question: string,
-  variables: Variables,
-  options: ContextOptions,
-): Promise<ContextJson> {
-  const now = typeof options.now === "string" ? options.now : options.now?.toISOString();
-  const recentTurns = readRecentTurns(options.recentTurns, question);
-  const expected = [options.expected ?? []]
-    .flat()
-    .map((item) => (typeof item === "string" ? { id: item } : item));
-  const explain = Boolean(options.explain) || expected.length > 0;
-  if (!now && !recentTurns && !explain) return connection.readFiltered(operations.context, variables);
-
-  try {
-    const allVariables = { ...variables, now, recentTurns };
-    const context = explain
-      ? await connection.readFiltered<ContextJson>(operations.explainedContext, { ...allVariables, expected })
-      : await connection.readFiltered<ContextJson>(operations.fullContext, allVariables);
-    const hasOnlyDay = now && context.givenItems.length === 0 && !context.text.includes("\n");
-    return hasOnlyDay ? { ...context, text: "", tokens: 0 } : context;
-  } catch (error) {
-    if (explain || !(error instanceof OperationError && error.message.includes("Unknown argument")))
-      throw error;
-    connection.warnOnce("the server ignores `now` and `recentTurns`: upgrade it");
-    return connection.readFiltered(operations.context, variables);
-  }
 }
 
 /** Returns a context whose `answered` records an answer to the `question`. */

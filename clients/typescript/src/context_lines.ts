@@ -55,7 +55,7 @@ export function parseOmittedAlways(entry: OmittedAlwaysJson): OmittedAlways {
 }
 
 export type ExpectedLineJson = Readonly<Record<"label" | "omission" | "absence", string | null>> &
-  Partial<Pick<ExpectedLine, "step" | "advice">>;
+  Pick<ExpectedLine, "step" | "advice">;
 
 export function parseLine({ reason, signals, sentenceLabels, ...line }: ContextLineJson): ContextLine {
   return {
@@ -66,7 +66,12 @@ export function parseLine({ reason, signals, sentenceLabels, ...line }: ContextL
   };
 }
 
-export function parseExpectedLine(line: ExpectedLineJson): ExpectedLine {
-  const { label, omission, absence, step = null, advice = null } = line;
+export function parseExpectedLine({
+  label,
+  omission,
+  absence,
+  step,
+  advice,
+}: ExpectedLineJson): ExpectedLine {
   return { label, reason: (omission ?? absence)?.toLowerCase() ?? null, step, advice };
 }

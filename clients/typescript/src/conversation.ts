@@ -128,7 +128,7 @@ export class Conversation {
 
   /**
    * Returns what was asked, what was done with tools and what is open, for an agent that has lost its history. It
-   * prefers what the `question` names, and is empty if the conversation is. The server must be 0.8.0 or later.
+   * prefers what the `question` names, and is empty if the conversation is.
    */
   async recap(question = "", options: RecapOptions = {}): Promise<Context> {
     this.connection.checkOptions("recap", options, ["maxTokens"]);
@@ -250,10 +250,6 @@ export class Conversation {
       this.connection.noteEvents(receipt.position);
       return [...new Set(receipt.ids)].filter((id) => !receipt.unchangedIds.includes(id));
     } catch (error) {
-      if (error instanceof OperationError && error.message.includes("'messageId' is not defined")) {
-        this.connection.warnOnce("the server keeps both versions of an edited message: upgrade it");
-        return this.record(events.map((event) => ({ ...event, messageId: undefined })));
-      }
       if (error instanceof OperationError && error.code === "LIMIT_EXCEEDED")
         return this.record(withoutLargeData(events, error, (problem) => this.connection.warnOnce(problem)));
       // A key that is taken belongs to the same message in another form.

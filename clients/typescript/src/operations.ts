@@ -7,11 +7,10 @@ const ITEM = `${VERSION} sharedBy ... on Event { stream { externalKey } }`;
 const SOURCES = `sources { ${ITEM} }`;
 const HIT = `score relevance node { ${ITEM} } passage { text } ${SOURCES} facts { ${VERSION} }`;
 const PROFILE = `text sections { title lines { fact { ${VERSION} } } }`;
-const OMITTED_ALWAYS = "omittedAlways { kind name id omittedCount totalCount }";
-const ADVICE = "expected { step advice }";
 const CONTEXT = `text tokens embedder omittedCount notices hits { ${HIT} } profile { ${PROFILE} }
-  givenItems { id version label } ${OMITTED_ALWAYS}`;
-const ANSWER = `id content question validFrom feedback outdated properties stream { externalKey }
+  givenItems { id version label } omittedAlways { kind name id omittedCount totalCount }`;
+const ANSWER = `id content question validFrom feedback outdated stream { externalKey }
+  executedQuery { text label columns rows truncated }
   givenItems(reliedOnOnly: true) { label cited change item { ${VERSION} } }`;
 const GRANT =
   "id owner recipient name expiresAt: validTo includesSources pending: awaitsAcceptance sharedItems(first: 0) { totalCount }";
@@ -29,15 +28,6 @@ function query(name: string, variables: string, fields: string, directive = ""):
     text: `query ${name}(${variables})${directive} { ${fields} }`,
     isRepeatable: true,
   };
-}
-
-export interface Query extends Operation {
-  /** A part of the text that servers before 0.8.0 refuse. They get the query without it. */
-  readonly newerSelection?: string;
-}
-
-function withNewer(selection: string, operation: Operation): Query {
-  return { ...operation, newerSelection: selection };
 }
 
 function mutation(field: string, selection: string, directive = ""): Operation {
@@ -99,25 +89,12 @@ export const operations = {
     "$input: SearchInput!, $first: Int!",
     `result: search(input: $input, first: $first) { embedder notices edges { ${HIT} } }`,
   ),
-  // A server of 0.2.0 accepts this one too.
-  context: withNewer(
-    OMITTED_ALWAYS,
-    query(
-      "Context",
-      "$input: SearchInput!, $maxTokens: Int!, $profile: Boolean!",
-      `result: promptContext(input: $input, maxTokens: $maxTokens, profile: $profile) { ${CONTEXT} }`,
-    ),
-  ),
-  /** A server of 0.3.0 accepts this one too. */
-  fullContext: withNewer(
-    OMITTED_ALWAYS,
-    query(
-      "FullContext",
-      "$input: SearchInput!, $maxTokens: Int!, $profile: Boolean!, $now: DateTime, $recentTurns: [String!]",
-      `result: promptContext(
+  context: query(
+    "Context",
+    "$input: SearchInput!, $maxTokens: Int!, $profile: Boolean!, $now: DateTime, $recentTurns: [String!]",
+    `result: promptContext(
       input: $input, maxTokens: $maxTokens, profile: $profile, now: $now, recentTurns: $recentTurns
     ) { ${CONTEXT} }`,
-    ),
   ),
   lessons: query(
     "Lessons",
@@ -127,20 +104,17 @@ export const operations = {
       waitForMemories: $waitForMemories
     ) { ${CONTEXT} }`,
   ),
-  explainedContext: withNewer(
-    `${OMITTED_ALWAYS} ${ADVICE}`,
-    query(
-      "ExplainedContext",
-      `$input: SearchInput!, $maxTokens: Int!, $profile: Boolean!, $now: DateTime, $recentTurns: [String!],
+  explainedContext: query(
+    "ExplainedContext",
+    `$input: SearchInput!, $maxTokens: Int!, $profile: Boolean!, $now: DateTime, $recentTurns: [String!],
     $expected: [ItemReference!]`,
-      `result: promptContext(
+    `result: promptContext(
       input: $input, maxTokens: $maxTokens, profile: $profile, now: $now, recentTurns: $recentTurns, expected: $expected
     ) {
-      ${CONTEXT} ${ADVICE}
+      ${CONTEXT}
       lines { label id text reason origin query itemIds signals { name share } sentenceLabels { name probability } }
-      expected { label omission absence }
+      expected { label omission absence step advice }
     }`,
-    ),
   ),
   recap: query(
     "Recap",
@@ -159,9 +133,7 @@ export const operations = {
       nodes { ${ANSWER} } pageInfo { hasMore: hasPreviousPage cursor: startCursor }
     }`,
   ),
-  profile: query("Profile", WAIT, `result: profile(waitForMemories: $waitForMemories) { ${PROFILE} }`),
-  // A server of 0.4.0 accepts only `profile`.
-  quotedProfile: query(
+  profile: query(
     "Profile",
     WAIT,
     `result: profile(waitForMemories: $waitForMemories) { ${PROFILE} sections { quotations { item { ${VERSION} } } } }`,
@@ -290,16 +262,13 @@ export const operations = {
       nodes { blockedOwner } pageInfo { hasMore: hasNextPage cursor: endCursor }
     }`,
   ),
-  documents: withNewer(
-    " always",
-    query(
-      "Documents",
-      "$domain: Domain, $first: Int!, $after: String",
-      `result: documents(domain: $domain, first: $first, after: $after) {
+  documents: query(
+    "Documents",
+    "$domain: Domain, $first: Int!, $after: String",
+    `result: documents(domain: $domain, first: $first, after: $after) {
       nodes { id key title version domain sectionCount source owner metadata updatedAt always }
       pageInfo { hasMore: hasNextPage cursor: endCursor }
     }`,
-    ),
   ),
   putDocument: mutation(
     "putDocument",

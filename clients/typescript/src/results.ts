@@ -197,7 +197,7 @@ export interface ContextJson extends Omit<
 > {
   readonly lines?: readonly ContextLineJson[];
   readonly expected?: readonly ExpectedLineJson[];
-  readonly omittedAlways?: readonly OmittedAlwaysJson[];
+  readonly omittedAlways: readonly OmittedAlwaysJson[];
   readonly givenItems: readonly { readonly label: string | null }[];
   readonly hits: readonly HitJson[];
   readonly profile: ProfileJson | null;
@@ -269,7 +269,7 @@ export function parseContext(
     givenItems,
     lines = [],
     expected = [],
-    omittedAlways = [],
+    omittedAlways,
   }: ContextJson,
   answered: Context["answered"],
 ): Context {

@@ -219,9 +219,7 @@ export const REWORDINGS = {
   "; name the entity that does": "",
   "a minimum relevance of 0": "`min_relevance` 0",
   "; others can be declared: applyTypedefs, declareLabel": "",
-  "; others can be declared: declareKind, declareLabel": "",
-  "; others can be declared: declareRelationKind": "",
-  "indexes are automatic; declare names with the mutations declareKind and declareProperty": "indexes are automatic"
+  "; others can be declared: declareRelationKind": ""
 };
 
 // prettier-ignore

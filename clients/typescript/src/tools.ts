@@ -1,7 +1,6 @@
 /** Tools with which a language model uses the memory of one user, or the operations of a service. */
 
 import type { Connection } from "./connection.js";
-import { OperationError } from "./core/errors.js";
 import { operations } from "./operations.js";
 import {
   BadCallError,
@@ -84,13 +83,13 @@ export class Tools {
    */
   async load(): Promise<this> {
     this.hasTypes = (await this.fetchSummary()) !== "";
-    this.ownTools = await unlessOlder(this.connection.execute<OwnTool[]>(operations.ownTools, {}), []);
+    this.ownTools = await this.connection.execute<OwnTool[]>(operations.ownTools, {});
     this.select();
     return this;
   }
 
   private fetchSummary(): Promise<string> {
-    return unlessOlder(this.connection.execute<string>(operations.typeSummary, {}), "");
+    return this.connection.execute<string>(operations.typeSummary, {});
   }
 
   /** Returns the tools by their names with the prefix. Throws if `names` has an unknown one, or one is too long. */
@@ -215,19 +214,14 @@ export class Tools {
 
   private async search({ text, max_tokens, kinds, min_relevance, profile }: Record<string, unknown>) {
     const { where } = this.options;
-    const input = { text, kinds, minRelevance: min_relevance, where: where && toFilter(where) };
-    const variables = { maxTokens: max_tokens, profile, now: new Date().toISOString() };
-    const read = (fields: object) =>
-      this.connection.readFiltered<ContextForModel>(operations.contextForModel, {
-        ...variables,
-        input: fields,
-      });
-    try {
-      return describeContext(await read({ ...input, includeNodes: true }));
-    } catch (error) {
-      if (!(error instanceof OperationError && error.message.includes("includeNodes"))) throw error;
-      return describeContext(await read(input)); // The server is older than 0.7.0.
-    }
+    const filter = where && toFilter(where);
+    const input = { text, kinds, minRelevance: min_relevance, where: filter, includeNodes: true };
+    const variables = { input, maxTokens: max_tokens, profile, now: new Date().toISOString() };
+    const context = await this.connection.readFiltered<ContextForModel>(
+      operations.contextForModel,
+      variables,
+    );
+    return describeContext(context);
   }
 
   private async remember({ text, sources = [], importance, idempotencyKey }: Record<string, unknown>) {
@@ -282,14 +276,4 @@ function checkLength(name: string): void {
     `the tool name "${name}" has ${name.length} characters, and models take at most ${MAX_NAME_CHARACTERS}; ` +
       "shorten the `prefix` or the name, or leave the tool out of `names`",
   );
-}
-
-/** Returns the result of a request about types, or the `fallback` if the server is older than 0.7.0. */
-async function unlessOlder<Result>(request: Promise<Result>, fallback: Result): Promise<Result> {
-  try {
-    return await request;
-  } catch (error) {
-    if (error instanceof OperationError && error.message.includes("Cannot query field")) return fallback;
-    throw error;
-  }
 }

@@ -8,7 +8,7 @@ import { readContext, readLessons, readQuestion } from "./context.js";
 import type { ContextOptions, LessonOptions, Question } from "./context.js";
 import { Conversation, PAGE_SIZE } from "./conversation.js";
 import type { AddOptions } from "./conversation.js";
-import { OperationError, ResponseTimeoutError } from "./core/errors.js";
+import { ResponseTimeoutError } from "./core/errors.js";
 import type { Operation, Variables } from "./core/protocol.js";
 import { eraseSelection } from "./erasure.js";
 import { parseGrant } from "./grants.js";
@@ -217,12 +217,7 @@ export class User extends Queries {
 
   /** Returns the few facts that say most about the user: who they are, their constraints and instructions. */
   async profile(): Promise<Profile> {
-    try {
-      return parseProfile(await this.connection.read(operations.quotedProfile, {}));
-    } catch (error) {
-      if (!(error instanceof OperationError && error.message.includes("Cannot query field"))) throw error;
-      return parseProfile(await this.connection.read(operations.profile, {}));
-    }
+    return parseProfile(await this.connection.read(operations.profile, {}));
   }
 
   /** Returns the current memories, with their sources. */

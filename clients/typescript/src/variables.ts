@@ -74,7 +74,7 @@ export function addArguments(variables: Variables, added: Variables): Variables 
 
 /**
  * Returns the parameters of a statement, with the places of their `Date`s under `$types`. These are beside the values,
- * so that no object of a user can pass for a time. Servers before 0.4.0 ignore them.
+ * so that no object of a user can pass for a time.
  */
 export function toParameters(params: object): object {
   return isObject(params) && !hasOwnJson(params) ? { ...params, $types: findTypes(params) } : params;

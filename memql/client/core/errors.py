@@ -14,6 +14,7 @@ ClientError
    ├─ ConflictError         the data has changed: read it again, and decide anew
    │  └─ RequirementError   a REQUIRE of the statement is not met; `message` is its author's
    ├─ LimitExceededError    a limit was exceeded: request less
+   ├─ ServerTooOldError     the server is older than this client, and doesn't understand the request
    ├─ UnavailableError      the tenant, or a part of it, is unavailable at the moment
    └─ ServerBusyError       a rate limit or an overload; `retry_after` says how long to wait
 
@@ -150,6 +151,10 @@ class RequirementError(ConflictError):
 
 
 class LimitExceededError(OperationError):
+    pass
+
+
+class ServerTooOldError(OperationError):
     pass
 
 

@@ -10,13 +10,14 @@ import ssl
 import time
 import uuid
 from collections.abc import Callable, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 from email.utils import parsedate_to_datetime
 from typing import Any
 from uuid import UUID
 
 import httpx
 
+from .client_version import CLIENT_VERSION
 from .errors import (
     AuthenticationError,
     ClientError,
@@ -30,15 +31,21 @@ from .errors import (
     LimitExceededError,
     NotFoundError,
     OperationError,
+    Problem,
     RequirementError,
     ResponseTimeoutError,
     ServerBusyError,
+    ServerTooOldError,
     UnavailableError,
 )
 
 JSON_TYPES = "application/graphql-response+json, application/json;q=0.9"
 EVENT_STREAM = "text/event-stream"
 REQUEST_ID_HEADER = "x-request-id"
+VERSION_PATH = "/livez"
+"""The route that has the server's version. It needs no key."""
+INVALID_REQUEST_CODE = "GRAPHQL_INVALID"
+"""The code of a request that doesn't match the server's schema, by a mistake or because the server is too old."""
 BUSY_STATUSES = frozenset({429, 502, 503, 504})
 EXPIRED_TOKEN_CODES = frozenset({"UNAUTHENTICATED", "TOKEN_EXPIRED", "EXPIRED"})
 """Codes of errors in a stream whose token has expired."""
@@ -132,8 +139,6 @@ class Document:
     """Whether `waitForMemories` waits for the caller's events alone."""
     may_skip_wait: bool = False
     """Whether a statement that reads nothing derived from events needn't wait for their memories."""
-    newer_selection: str = ""
-    """A part of the text that servers before 0.8.0 refuse. They get the query without it."""
 
     def encode(self, variables: Mapping[str, Any], position: int) -> bytes:
         """Return the body of the request. Its reads show at least the state at `position`."""
@@ -284,6 +289,38 @@ def _parse_retry_after(value: str | None) -> float | None:
         return max(0.0, parsedate_to_datetime(value).timestamp() - time.time())
     except ValueError:
         return None
+
+
+def find_version_problem(health: Any, url: str, reason: str) -> Problem | None:
+    """Return the problem to report if the server at `url` is older than this client. `health` is the parsed body of
+    `VERSION_PATH`, and `reason` the server's message for a request that doesn't match its schema."""
+    version = str(health.get("version")) if isinstance(health, dict) else ""
+    release = _parse_release(version)
+    if not release or release >= _parse_release(CLIENT_VERSION):
+        return None
+
+    message = (
+        f"the server at {url} has version {version}, "
+        f"and doesn't understand this request from a client of version {CLIENT_VERSION}: {reason.rstrip('.')}"
+    )
+    hint = f"upgrade the server to {CLIENT_VERSION}, or use a client of version {version}"
+    return Problem("SERVER_TOO_OLD", message, hint=hint)
+
+
+def blame_old_server(error: OperationError, health: Any, url: str) -> OperationError:
+    """Return the `error` for an invalid request, or a `ServerTooOldError` if `health` shows an older server."""
+    problem = find_version_problem(health, url, error.errors[0].message)
+    if problem is None:
+        return error
+
+    details = GraphqlError(problem.message, problem.code, error.request_id, extensions={"problems": [asdict(problem)]})
+    return ServerTooOldError([details], error.status)
+
+
+def _parse_release(version: str) -> tuple[int, ...]:
+    """Return the major and minor number, or nothing for another text. A patch release doesn't change the schema."""
+    match = re.match(r"(\d+)\.(\d+)\.", version)
+    return tuple(map(int, match.groups())) if match else ()
 
 
 class EventParser:

@@ -8,20 +8,23 @@ import os
 import time
 from collections.abc import Callable, Generator
 from functools import partial
-from typing import Any, ClassVar, Self, TypeVar
+from typing import Any, ClassVar, Self
 
 import httpx
 
-from .errors import AuthenticationError, ClientError, DisconnectedError, InvalidResponseError
+from .errors import AuthenticationError, ClientError, DisconnectedError, InvalidResponseError, OperationError
 from .forks import ProcessHttp
 from .protocol import (
     EVENT_STREAM,
+    INVALID_REQUEST_CODE,
     JSON_TYPES,
     REQUEST_ID_HEADER,
+    VERSION_PATH,
     Document,
     EventParser,
     Retries,
     RetryState,
+    blame_old_server,
     check_request_id,
     choose_authorities,
     create_request_id,
@@ -31,8 +34,6 @@ from .protocol import (
     shown_position,
     to_client_error,
 )
-
-T = TypeVar("T")
 
 
 class SyncTransport:
@@ -95,7 +96,7 @@ class SyncTransport:
         client._identity_headers = {**self._identity_headers, "x-memql-principal": principal}
         return client
 
-    def _execute(self, document: Document, variables: dict[str, Any], parse: Callable[[Any], T]) -> T:
+    def _execute[T](self, document: Document, variables: dict[str, Any], parse: Callable[[Any], T]) -> T:
         """Send a query or a mutation. Return its parsed data."""
         document.add_keys(variables, self._retries.create_key)
         state = RetryState(self._retries, self._retries.max_retries, self._token_source is not None)
@@ -110,13 +111,12 @@ class SyncTransport:
                 return parse(self._read_response(response))
             except (httpx.HTTPError, ClientError) as exception:
                 error = to_client_error(exception, url)
+            error = self._check_version(error, url)
             # If the response was lost, the server may have executed the request.
             is_repeatable = error.is_unsent or (document.is_repeatable and error.is_temporary)
             self._wait_before_retry(state, error, is_repeatable, url)
 
-    def _subscribe(
-        self, document: Document, variables: dict[str, Any], parse: Callable[[Any], T]
-    ) -> Generator[T, None, None]:
+    def _subscribe[T](self, document: Document, variables: dict[str, Any], parse: Callable[[Any], T]) -> Generator[T]:
         """Start a subscription. Yield the parsed data of each message."""
         max_reconnects = self._retries.max_reconnects
         max_attempts = self._default_max_reconnects if max_reconnects is None else max_reconnects
@@ -150,10 +150,25 @@ class SyncTransport:
                 raise DisconnectedError(f"{url} ended the stream")
             except (httpx.HTTPError, ClientError) as exception:
                 error = to_client_error(exception, url, is_stream=True)
+            error = self._check_version(error, url)
             # Without a cursor, messages could be missing after a reconnect.
             if is_started and document.resumption is None:
                 raise error
             self._wait_before_retry(state, error, error.is_temporary, url)
+
+    def _check_version(self, error: ClientError, url: str) -> ClientError:
+        """Return the `error` of a request to `url`, or a `ServerTooOldError` if that explains it. The version isn't
+        remembered, since the server may be upgraded at any time."""
+        if not (isinstance(error, OperationError) and error.code == INVALID_REQUEST_CODE):
+            return error
+
+        server = url.removesuffix("/app").removesuffix("/graphql")
+        try:
+            response = self._http.client.get(server + VERSION_PATH, timeout=self._timeout)
+            health = parse_json(response.content, server)
+        except httpx.HTTPError, ClientError:
+            return error  # A proxy may not pass this route on.
+        return blame_old_server(error, health, server)
 
     def _read_response(self, response: httpx.Response) -> Any:
         """Return the data of a response, or raise its errors."""

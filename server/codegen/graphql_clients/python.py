@@ -76,7 +76,8 @@ _EXPORTS: Imports = {
     ".errors": (
         "AuthenticationError", "ClientError", "ConflictError", "ConnectError", "DisconnectedError", "ForbiddenError",
         "InvalidInputError", "InvalidResponseError", "LimitExceededError", "NotFoundError", "OperationError", "Problem",
-        "RequirementError", "ResponseTimeoutError", "SchemaMismatchError", "ServerBusyError", "UnavailableError",
+        "RequirementError", "ResponseTimeoutError", "SchemaMismatchError", "ServerBusyError", "ServerTooOldError",
+        "UnavailableError",
     ),
     ".protocol": ("Retries",),
     ".values": ("UNSET",),

@@ -39,7 +39,8 @@ OTHER = "%other"
 _ERRORS = (
     "AuthenticationError", "ClientError", "ConflictError", "ConnectError", "DisconnectedError", "ForbiddenError",
     "InvalidInputError", "InvalidResponseError", "LimitExceededError", "NotFoundError", "OperationError", "Problem",
-    "RequirementError", "ResponseTimeoutError", "ServerBusyError", "UnavailableError", "formatProblem",
+    "RequirementError", "ResponseTimeoutError", "ServerBusyError", "ServerTooOldError", "UnavailableError",
+    "formatProblem",
 )  # fmt: skip
 RESERVED_TYPES = frozenset(_ERRORS) | frozenset(
     """Array AsyncGenerator Boolean Client ClientOptions Date DateTime Duration GraphqlError Json Number Object

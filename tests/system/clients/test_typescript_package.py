@@ -22,6 +22,7 @@ from tests.harness.minilm_model import needs_model
 from tests.harness.parser_model import needs_parser
 from tests.harness.repository import ROOT
 from tests.harness.servers.default_server import open_with_defaults
+from tests.harness.servers.old_server import serve_old_server
 from tests.harness.servers.opened_directory import SETTINGS, forked_program
 from tests.releases.client_packages import PACKAGE, compile_applications
 from tests.releases.release_files import RELEASES_WITH_CLIENTS, list_distinct
@@ -62,6 +63,15 @@ def test_client_and_middleware(application):
             application, "node", "--test-reporter=tap", "client.test.mjs", DATA=str(db.path), CHAT=json.dumps(chat)
         )
     assert "# pass 21\n" in output
+
+
+def test_old_servers(application):
+    shutil.copy(PACKAGE / "test" / "old_servers.test.mjs", application)
+    with open_with_defaults() as db, serve_old_server(db.url) as server:
+        key = (db.path / "admin.key").read_text().strip()
+        variables = {"OLD_URL": server.url, "CURRENT_URL": db.url, "VERSION": __version__, "MEMQL_KEY": key}
+        output = run(application, "node", "--test-reporter=tap", "old_servers.test.mjs", **variables)
+    assert "# pass 4\n" in output
 
 
 def test_own_tools(application):

@@ -14,6 +14,7 @@
  *        ├─ ConflictError         the data has changed: read it again, and decide anew
  *        │  └─ RequirementError   a REQUIRE of the statement is not met; `message` is its author's
  *        ├─ LimitExceededError    a limit was exceeded: request less
+ *        ├─ ServerTooOldError     the server is older than this client, and doesn't understand the request
  *        ├─ UnavailableError      the tenant, or a part of it, is unavailable at the moment
  *        └─ ServerBusyError       a rate limit or an overload; `retryAfter` says how long to wait
  *
@@ -121,6 +122,8 @@ export class RequirementError extends ConflictError {
 }
 
 export class LimitExceededError extends OperationError {}
+
+export class ServerTooOldError extends OperationError {}
 
 export class UnavailableError extends OperationError {}
 

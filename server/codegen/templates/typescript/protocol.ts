@@ -1,8 +1,9 @@
 /** GraphQL over HTTP without the connection: documents, and the parsing of responses and event streams. */
 
+import { CLIENT_VERSION } from "./client_version.js";
 import { AuthenticationError, ConflictError, ForbiddenError, InvalidInputError, InvalidResponseError } from "./errors.js";
 import { LimitExceededError, NotFoundError, OperationError, RequirementError, ServerBusyError } from "./errors.js";
-import { UnavailableError } from "./errors.js";
+import { ServerTooOldError, UnavailableError } from "./errors.js";
 import type { GraphqlError } from "./errors.js";
 
 export type Variables = { [name: string]: unknown };
@@ -157,6 +158,32 @@ function parseRetryAfter(value: string | null): number {
   const seconds = Number(value);
   const milliseconds = Number.isNaN(seconds) ? Date.parse(value) - Date.now() : seconds * 1000;
   return Number.isNaN(milliseconds) ? 0 : Math.max(0, milliseconds);
+}
+
+/**
+ * Returns a `ServerTooOldError` in place of the `error` for an invalid request, if the server at `url` is older than this
+ * client. `health` is the parsed body of its route `/livez`.
+ */
+export function blameOldServer(error: OperationError, health: unknown, url: string): OperationError {
+  const version = String((health as { version?: unknown } | null)?.version);
+  if (!isOlder(version, CLIENT_VERSION)) return error;
+
+  const reason = error.errors[0]?.message.replace(/\.$/, "");
+  const code = "SERVER_TOO_OLD";
+  const message =
+    `the server at ${url} has version ${version}, ` +
+    `and doesn't understand this request from a client of version ${CLIENT_VERSION}: ${reason}`;
+  const hint = `upgrade the server to ${CLIENT_VERSION}, or use a client of version ${version}`;
+  const extensions = { problems: [{ code, message, place: null, hint }] };
+  const details = { message, code, requestId: error.requestId, path: [], extensions };
+  return new ServerTooOldError([details], error.status, undefined, 0);
+}
+
+/** Compares the major and minor numbers: a patch release doesn't change the schema. False for other texts. */
+function isOlder(version: string, other: string): boolean {
+  const [major = NaN, minor = NaN] = version.split(".").map(Number);
+  const [otherMajor = NaN, otherMinor = NaN] = other.split(".").map(Number);
+  return major < otherMajor || (major === otherMajor && minor < otherMinor);
 }
 
 /** Parses a stream of server-sent events. `isComplete` is true after the last one. */

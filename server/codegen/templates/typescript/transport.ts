@@ -1,9 +1,9 @@
 /** Requests over HTTP, with retries, and subscriptions that resume after a lost connection. */
 
 import { AuthenticationError, ClientError, ConnectError, DisconnectedError } from "./errors.js";
-import { InvalidResponseError, ResponseTimeoutError } from "./errors.js";
+import { InvalidResponseError, OperationError, ResponseTimeoutError } from "./errors.js";
 import { EventParser, encodeRequest, parseJson, parseResponse, prepareVariables, readData } from "./protocol.js";
-import { resumeAfter, selectsMessage, shownPosition } from "./protocol.js";
+import { blameOldServer, resumeAfter, selectsMessage, shownPosition } from "./protocol.js";
 import type { TypedDocument, Variables } from "./protocol.js";
 
 /** When to repeat a failed request. The delay doubles with each attempt; half of it is random. */
@@ -128,6 +128,7 @@ export class Transport {
       } finally {
         timeout.close();
       }
+      error = await checkVersion(error, url, this.options, options.signal);
       // If the response was lost, the server may have executed the request.
       const isRepeatable = error.isUnsent || (document.isRepeatable && error.isTemporary);
       await this.waitBeforeRetry(state, error, isRepeatable, options.signal);
@@ -179,6 +180,7 @@ export class Transport {
       } finally {
         timeout.close();
       }
+      error = await checkVersion(error, url, this.options, options.signal);
       // Without a cursor, messages could be missing after a reconnect.
       if (isStarted && !document.resumption) throw error;
       await this.waitBeforeRetry(state, error, error.isTemporary, options.signal);
@@ -239,6 +241,32 @@ export class Transport {
       if (signal?.aborted) abort();
       else signal?.addEventListener("abort", abort, { once: true });
     });
+  }
+}
+
+/**
+ * Returns the `error` of a request to `url`, or a `ServerTooOldError` if that explains it. The version isn't remembered,
+ * since the server may be upgraded at any time.
+ */
+async function checkVersion(
+  error: ClientError,
+  url: string,
+  options: ClientOptions,
+  signal: AbortSignal | undefined,
+): Promise<ClientError> {
+  if (!(error instanceof OperationError && error.code === "GRAPHQL_INVALID")) return error;
+
+  const server = url.replace(/\/graphql(\/app)?$/, "");
+  const send = options.fetch ?? fetch;
+  const timeout = new RequestTimeout(signal);
+  timeout.start(options.timeout ?? 60_000);
+  try {
+    const response = await send(`${server}/livez`, { headers: { ...options.headers }, signal: timeout.signal });
+    return blameOldServer(error, await response.json(), server || "/");
+  } catch {
+    return error; // A proxy may not pass this route on.
+  } finally {
+    timeout.close();
   }
 }
 
