@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from memql.client import ForbiddenError, NotFoundError, OperationError, User, operations
+from memql.client import ForbiddenError, NotFoundError, User, operations
 from memql.client.event_keys import to_own_key
 from memql.client.messages import Message, read_messages
 from memql.client.variables import check_boolean
@@ -39,8 +39,8 @@ def check_calls(calls: bool | None) -> bool | None:
 
 
 def records_calls(user: User, calls: bool | None) -> bool:
-    """Return the option `calls`, or without it whether the tenant reads calls. A program that is older than that
-    setting must not begin to store what its tools return."""
+    """Return the option `calls`, or without it whether the tenant reads calls. What tools return isn't stored for a
+    tenant that has no use for it."""
     if calls is not None:
         return calls
 
@@ -58,10 +58,6 @@ def _fetch_setting(user: User) -> bool:
     try:
         return bool(user._connection.execute(operations.READS_CALLS, {})["result"]["settings"]["readCalls"])
     except ForbiddenError:  # A key may allow only writing.
-        return False
-    except OperationError as error:
-        if "Cannot query field" not in str(error):
-            raise
         return False
 
 

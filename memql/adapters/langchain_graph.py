@@ -11,11 +11,12 @@ import json
 import re
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from datetime import date, time
+from datetime import date, time, timedelta
 from typing import Any
 
 from memql.client import Database, StatementError, User
 from memql.client.documents import Domain
+from memql.client.typed_times import format_time
 from memql.text.cleaning import clean_value
 
 LISTED_VALUES = 50
@@ -195,11 +196,13 @@ def _to_plain(value: Any) -> Any:
     if isinstance(value, list):
         return list(map(_to_plain, value))
     if not isinstance(value, dict):
-        return value.isoformat() if isinstance(value, date | time) else value
+        return format_time(value) if isinstance(value, date | time | timedelta) else value
+
     if value.get("kind") == _PLAIN_KIND and str(value.get("id")).startswith("item_"):
         if isinstance(value.get("properties"), dict):  # It has them there if a name such as `id` is taken.
-            return value["properties"]
-        return {name: each for name, each in value.items() if name not in ("id", "kind", "labels")}
+            value = value["properties"]
+        else:
+            value = {name: each for name, each in value.items() if name not in ("id", "kind", "labels")}
     return {name: _to_plain(each) for name, each in value.items()}
 
 

@@ -28,6 +28,7 @@ from .core.errors import (
     RequirementError,
     ResponseTimeoutError,
     ServerBusyError,
+    ServerTooOldError,
     UnavailableError,
 )
 from .core.protocol import Retries
@@ -120,6 +121,7 @@ __all__ = [
     "Retries",
     "Sentence",
     "ServerBusyError",
+    "ServerTooOldError",
     "StatementError",
     "Table",
     "TableChange",

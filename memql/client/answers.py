@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
@@ -70,15 +69,10 @@ class AnswerQuery:
     truncated: bool
     """Whether there were more rows."""
 
-
-def _parse_query(properties: Mapping[str, Any]) -> AnswerQuery | None:
-    """It is read from the properties, since a server before 0.7.0 would refuse the field `executedQuery`."""
-    try:
-        query = json.loads(properties["executed_query"])
+    @classmethod
+    def parse(cls, query: Mapping[str, Any]) -> AnswerQuery:
         rows = [dict(zip(query["columns"], row, strict=True)) for row in query["rows"]]
-        return AnswerQuery(query["text"], query["label"], rows, query["truncated"])
-    except KeyError, TypeError, ValueError:
-        return None  # There is none, or the property is the application's own.
+        return cls(query["text"], query["label"], rows, query["truncated"])
 
 
 @dataclass(frozen=True, slots=True)
@@ -108,7 +102,7 @@ class Answer:
         return cls(
             node["id"], node["content"] or "", node["question"], datetime.fromisoformat(node["validFrom"]),
             (node["stream"] or {}).get("externalKey"), node["feedback"] and node["feedback"].lower(), sources,
-            _parse_query(node.get("properties", {})), node.get("outdated", False),
+            node["executedQuery"] and AnswerQuery.parse(node["executedQuery"]), node["outdated"],
         )  # fmt: skip
 
     @property

@@ -26,8 +26,7 @@ from .variables import add_arguments
 _UNCONSOLIDATED_CODES = ("NOT_CONSOLIDATED", "CONSOLIDATION_WAITS", "CONSOLIDATION_OFF")
 _PARTITION_HEADER = "x-memql-partition"
 _DATED_OPERATIONS = (
-    "RecordEvents", "Search", "Context", "FullContext", "ExplainedContext", "ContextForModel", "Agenda", "Ask",
-    "Recap",
+    "RecordEvents", "Search", "Context", "ExplainedContext", "ContextForModel", "Agenda", "Ask", "Recap",
 )  # fmt: skip
 """Those that depend on the user's time zone. Other reads don't store it, so that an erased user stays empty."""
 
@@ -127,7 +126,7 @@ class Connection(SyncTransport):
 
     def warn_of_unread_messages(self) -> None:
         """Say what the language model hasn't read: nobody sees the log of a directory's server."""
-        with suppress(ClientError):  # An older server, or a problem that the program's own requests will meet.
+        with suppress(ClientError):  # The program's own requests will meet the same problem.
             backlog = (self._execute(operations.MODEL_BACKLOG, {}, lambda data: data))["result"]["modelBacklog"]
             if backlog and backlog["notice"]:
                 self.state.warn_once(backlog["notice"])
@@ -142,15 +141,7 @@ class Connection(SyncTransport):
         self.start()
         if (time_zone := self.unsent_time_zone) is not None and document.name in _DATED_OPERATIONS:
             self._send_time_zone(time_zone)
-
-        try:
-            return self._execute(document, variables, lambda data: data)
-        except OperationError as error:
-            # This isn't remembered, since the next request may reach a node that is upgraded.
-            if not (document.newer_selection and "Cannot query field" in str(error)):
-                raise
-        older_text = str(document.text).replace(document.newer_selection, "")
-        return self._execute(replace(document, text=older_text), variables, lambda data: data)
+        return self._execute(document, variables, lambda data: data)
 
     def subscribe(self, document: Document, variables: dict[str, Any]) -> Generator[Any]:
         self.start()
@@ -199,10 +190,6 @@ class Connection(SyncTransport):
             self.execute(operations.SET_TIME_ZONE, {"input": {"timeZone": name}})
         except ForbiddenError:
             self.state.warn_once("`time_zone` is ignored, since this key may not write: the stored zone counts")
-        except OperationError as error:
-            if "SetTimeZoneInput" not in str(error):
-                raise
-            self.state.warn_once("the server ignores `time_zone`: upgrade it")
         self.unsent_time_zone = None
 
     def _wait_before_retry(self, state: RetryState, error: ClientError, is_repeatable: bool, url: str) -> None:

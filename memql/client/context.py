@@ -48,7 +48,7 @@ class AsyncContext:
             context["text"], context["tokens"], hits, profile, context["omittedCount"], tuple(context["notices"]),
             question, context["givenItems"], connection, tuple(map(ContextLine.parse, context.get("lines", ()))),
             tuple(map(ExpectedLine.parse, context.get("expected", ()))), context.get("stateText", ""),
-            tuple(map(OmittedAlways.parse, context.get("omittedAlways", ()))),
+            tuple(map(OmittedAlways.parse, context["omittedAlways"])),
         )  # fmt: skip
 
     @property

@@ -52,7 +52,7 @@ class ContextLine:
         labels = {label["name"]: label["probability"] for label in line.get("sentenceLabels", ())}
         return cls(
             line["label"], line["id"], line["text"], line["reason"].lower(), line["origin"], signals, labels,
-            line.get("query"), tuple(line.get("itemIds", ())),
+            line["query"], tuple(line["itemIds"]),
         )  # fmt: skip
 
 
@@ -70,4 +70,4 @@ class ExpectedLine:
     @classmethod
     def parse(cls, line: Mapping[str, Any]) -> ExpectedLine:
         reason = line["omission"] or line["absence"]
-        return cls(line["label"], reason and reason.lower(), line.get("step"), line.get("advice"))
+        return cls(line["label"], reason and reason.lower(), line["step"], line["advice"])

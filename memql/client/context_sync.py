@@ -49,7 +49,7 @@ class Context:
             context["text"], context["tokens"], hits, profile, context["omittedCount"], tuple(context["notices"]),
             question, context["givenItems"], connection, tuple(map(ContextLine.parse, context.get("lines", ()))),
             tuple(map(ExpectedLine.parse, context.get("expected", ()))), context.get("stateText", ""),
-            tuple(map(OmittedAlways.parse, context.get("omittedAlways", ()))),
+            tuple(map(OmittedAlways.parse, context["omittedAlways"])),
         )  # fmt: skip
 
     @property

@@ -150,8 +150,6 @@ class AsyncConversation:
         The text has at most `max_tokens`, and prefers what the `question` names. It is empty if the conversation is.
 
         >>> prompt = f"So far:\\n{ann.conversation('c1').recap(max_tokens=500)}"
-
-        Raise `OperationError` if the server is older than 0.8.0.
         """
         text = read_question(question, self._connection.state.warn_once)
         variables = {"conversation": self.key, "question": text, "maxTokens": max_tokens}
@@ -225,13 +223,9 @@ class AsyncConversation:
             except ConflictError as error:
                 events = without_recorded(events, error)
             except OperationError as error:
-                if error.code == "LIMIT_EXCEEDED":
-                    events = without_large_data(events, error, self._connection.state.warn_once)
-                    continue
-                if "'messageId' is not defined" not in str(error):
+                if error.code != "LIMIT_EXCEEDED":
                     raise
-                self._connection.state.warn_once("the server keeps both versions of an edited message: upgrade it")
-                events = [without_none(**{**event, "messageId": None}) for event in events]
+                events = without_large_data(events, error, self._connection.state.warn_once)
             else:
                 self._connection.state.note_events(self._connection.principal, receipt["position"])
                 unchanged = set(receipt["unchangedIds"])

@@ -32,6 +32,7 @@ from .tables.values import create_converter
 from .team import AsyncTeam
 from .tool_definitions import ToolOptions
 from .tools import AsyncTools
+from .typed_times import refuse_typed_times
 from .typedefs import TypedefsChange
 from .user import AsyncUser
 from .variables import check_boolean
@@ -44,6 +45,7 @@ class AsyncDatabase(AsyncQueries):
     """One tenant of a server, with the rights of a key. Close it at the end, or use it in a `with` statement."""
 
     @classmethod
+    @refuse_typed_times
     def open(
         cls,
         path: str | os.PathLike[str] | None = None,
@@ -55,7 +57,6 @@ class AsyncDatabase(AsyncQueries):
         linger: float = 0,
         program: Sequence[str] | None = None,
         timeout: float = 60.0,
-        typed_times: bool = False,
     ) -> Self:
         """Use the data directory at `path`, or a temporary one. If it has no server, one is started, which ends with
         the last program that uses it. A warning is logged if it lacks a model that `memql setup` installs.
@@ -67,8 +68,8 @@ class AsyncDatabase(AsyncQueries):
         for a start. Until then it keeps its settings, and the directory is in use. A temporary directory ignores this.
 
         `language_model` is the setting of that name: "openai", "gemini" or "ollama", perhaps with a model, as in
-        "ollama:qwen3:8b". The server sends messages to it, for facts and summaries. `tenant`, `timeout` and
-        `typed_times` are those of `connect`.
+        "ollama:qwen3:8b". The server sends messages to it, for facts and summaries. `tenant` and `timeout` are those of
+        `connect`.
 
         `embedder` is a setting too. For other languages than English, pass "multilingual" each time. The first call
         downloads that model (480 MB), and the server embeds the existing texts in the background.
@@ -78,7 +79,6 @@ class AsyncDatabase(AsyncQueries):
         server = LocalServer(path, options, program=program, linger=linger)
 
         connection = AsyncConnection(server, tenant=tenant, timeout=timeout)
-        connection.state.has_typed_times = typed_times
         connection.after_start.append(connection.warn_of_missing_models)
         if language_model:
             connection.after_start.append(connection.warn_of_unread_messages)
@@ -86,6 +86,7 @@ class AsyncDatabase(AsyncQueries):
         return cls(connection)
 
     @classmethod
+    @refuse_typed_times
     def connect(
         cls,
         url: str,
@@ -95,7 +96,6 @@ class AsyncDatabase(AsyncQueries):
         timeout: float = 60.0,
         retries: Retries | None = None,
         http: httpx.AsyncClient | None = None,
-        typed_times: bool = False,
     ) -> Self:
         """Use the server at `url`, or the nodes of a cluster, separated by commas. Nothing is sent yet.
 
@@ -103,14 +103,9 @@ class AsyncDatabase(AsyncQueries):
         defaults to that of the key, or else of the server. `timeout` is the longest wait for a response, in seconds,
         and `retries` says how often and when a failed request is repeated. An `http` client of your own can have
         further headers, certificates or a proxy.
-
-        With `typed_times`, all dates, times and durations in the rows of statements have their types, also those of
-        plain nodes, which otherwise are strings.
         """
         key = os.environ.get("MEMQL_KEY", "").strip() or None if key is None else key
-        connection = AsyncConnection(url, key, tenant, timeout, retries, http)
-        connection.state.has_typed_times = typed_times
-        return cls(connection)
+        return cls(AsyncConnection(url, key, tenant, timeout, retries, http))
 
     def user(
         self, id: str | int | UUID, name: str | None = None, *, time_zone: str | ZoneInfo | None = None
@@ -244,10 +239,7 @@ class AsyncDatabase(AsyncQueries):
         client and there is no `force`. Also raise it if nodes would keep more readers than their type says, or show
         their authors, and there is no `accept_exposure`. Warnings are logged, and are in the result's `notices`.
         """
-        input_ = {"text": text, "dryRun": preview, "force": force}
-        if accept_exposure:  # Older servers don't know it.
-            input_["acceptExposure"] = True
-
+        input_ = {"text": text, "dryRun": preview, "force": force, "acceptExposure": accept_exposure}
         result = await self._connection.execute(operations.APPLY_TYPEDEFS, {"input": input_})
         change = TypedefsChange.parse(result["result"])
         change.log_notices()

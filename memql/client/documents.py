@@ -36,7 +36,7 @@ class Document:
         return cls(
             node["id"], node["key"], node["title"], node["version"], node["domain"].lower(), node["sectionCount"],
             node["source"], node["owner"], node["metadata"], datetime.fromisoformat(node["updatedAt"]),
-            node.get("always", False),
+            node["always"],
         )  # fmt: skip
 
 

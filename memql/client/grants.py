@@ -29,5 +29,5 @@ class Grant:
         return cls(
             node["id"], node["owner"], node["recipient"], node["name"], node["sharedItems"]["totalCount"],
             node["validTo"] and datetime.fromisoformat(node["validTo"]), node["includesSources"],
-            node.get("awaitsAcceptance", False),
+            node["awaitsAcceptance"],
         )  # fmt: skip

@@ -216,7 +216,7 @@ def to_options(settings: Mapping[str, object]) -> list[str]:
 
 
 def fetch_missing_models(address: Address) -> list[str]:
-    """Return the models that a server does without; none if it doesn't tell, as an older one."""
+    """Return the models that a server does without; none if it doesn't tell, as it tells only administrators."""
     try:
         headers = {"authorization": f"Bearer {address.key}"}
         # As in `_responds`, the time to load certificates is saved, but only where there is no TLS.

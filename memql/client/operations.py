@@ -16,18 +16,20 @@ _SOURCES = f"sources {{ {_ITEM} }}"
 _HIT = f"score relevance node {{ {_ITEM} }} passage {{ text }} {_SOURCES} facts {{ {_VERSION} }}"
 _PROFILE = f"text sections {{ title lines {{ fact {{ {_VERSION} }} }} }}"
 _ANSWER = (
-    "id content question validFrom feedback outdated properties stream { externalKey } "
+    "id content question validFrom feedback outdated stream { externalKey } "
+    "executedQuery { text label columns rows truncated } "
     f"givenItems(reliedOnOnly: true) {{ label cited change item {{ {_VERSION} }} }}"
 )
 _GRANT = "id owner recipient name validTo includesSources awaitsAcceptance sharedItems(first: 0) { totalCount }"
 _TEXT = "id ... on Memory { text } ... on Fact { text }"
 _PAGE = "pageInfo { hasNextPage endCursor }"
-_TABLE = "columns { name type } rows notices plan"
+_JSON_TABLE = "columns { name type } rows notices plan"
+_TABLE = f"{_JSON_TABLE} timeTypes"
 _WAIT = "$waitForMemories: Boolean! = false"
 
 
-def _query(name: str, variables: str, field: str, directive: str = "", *, newer: str = "") -> Document:
-    return Document(name, f"query {name}({variables}){directive} {{ result: {field} }}", newer_selection=newer)
+def _query(name: str, variables: str, field: str, directive: str = "") -> Document:
+    return Document(name, f"query {name}({variables}){directive} {{ result: {field} }}")
 
 
 def _mutation(field: str, selection: str, directive: str = "", *, has_key: bool = True) -> Document:
@@ -84,35 +86,23 @@ SEARCH = _query(
     "$input: SearchInput!, $first: Int!",
     f"search(input: $input, first: $first) {{ embedder notices edges {{ {_HIT} }} }}",
 )
-_OMITTED_ALWAYS = " omittedAlways { kind name id omittedCount totalCount }"
 _CONTEXT = (
     f"text tokens embedder omittedCount notices hits {{ {_HIT} }} profile {{ {_PROFILE} }} "
-    f"givenItems {{ id version label }}{_OMITTED_ALWAYS}"
+    "givenItems { id version label } omittedAlways { kind name id omittedCount totalCount }"
 )
 CONTEXT = _query(
     "Context",
-    "$input: SearchInput!, $maxTokens: Int!, $profile: Boolean!",
-    f"promptContext(input: $input, maxTokens: $maxTokens, profile: $profile) {{ {_CONTEXT} }}",
-    newer=_OMITTED_ALWAYS,
-)
-"""A server of 0.2.0 accepts this one too."""
-FULL_CONTEXT = _query(
-    "FullContext",
     "$input: SearchInput!, $maxTokens: Int!, $profile: Boolean!, $now: DateTime, $recentTurns: [String!]",
     "promptContext(input: $input, maxTokens: $maxTokens, profile: $profile, now: $now, recentTurns: $recentTurns) "
     f"{{ {_CONTEXT} }}",
-    newer=_OMITTED_ALWAYS,
 )
-"""A server of 0.3.0 accepts this one too."""
-_ADVICE = " expected { step advice }"
 EXPLAINED_CONTEXT = _query(
     "ExplainedContext",
     "$input: SearchInput!, $maxTokens: Int!, $profile: Boolean!, $now: DateTime, $recentTurns: [String!], "
     "$expected: [ItemReference!]",
     "promptContext(input: $input, maxTokens: $maxTokens, profile: $profile, now: $now, recentTurns: $recentTurns, "
-    f"expected: $expected) {{ {_CONTEXT}{_ADVICE} stateText expected {{ label omission absence }} "
+    f"expected: $expected) {{ {_CONTEXT} stateText expected {{ label omission absence step advice }} "
     "lines { label id text reason origin query itemIds signals { name share } sentenceLabels { name probability } } }",
-    newer=_OMITTED_ALWAYS + _ADVICE,
 )
 LESSONS = _query(
     "Lessons",
@@ -147,21 +137,18 @@ DOCUMENTS = _query(
     "$domain: Domain, $first: Int!, $after: String",
     "documents(domain: $domain, first: $first, after: $after) "
     f"{{ nodes {{ id key title version domain sectionCount source owner metadata updatedAt always }} {_PAGE} }}",
-    newer=" always",
 )
 BLOCKED_SHARERS = _query(
     "BlockedSharers",
     "$first: Int!, $after: String",
     f"blockedSharers(first: $first, after: $after) {{ nodes {{ blockedOwner }} {_PAGE} }}",
 )
-PROFILE = _query("Profile", _WAIT, f"profile(waitForMemories: $waitForMemories) {{ {_PROFILE} }}")
-QUOTED_PROFILE = _query(
+PROFILE = _query(
     "Profile",
     _WAIT,
     f"profile(waitForMemories: $waitForMemories) "
     f"{{ {_PROFILE} sections {{ quotations {{ item {{ {_VERSION} }} }} }} }}",
 )
-"""A server of 0.4.0 accepts only `PROFILE`."""
 PINNED = _query("Pinned", _WAIT, f"pinnedItems(waitForMemories: $waitForMemories) {{ nodes {{ {_VERSION} }} }}")
 CHANGES = _query(
     "Changes",
@@ -169,13 +156,22 @@ CHANGES = _query(
     "turnChanges(events: $events, first: $first) "
     f"{{ totalCount nodes {{ id action text eventId item {{ {_VERSION} }} }} }}",
 )
-_QUERY_VARIABLES = f"$query: String!, $params: JSON, $atLeast: Position, {_WAIT}"
-_QUERY_FIELD = (
-    "memql(query: $query, params: $params, atLeast: $atLeast, waitForMemories: $waitForMemories) "
-    f"{{ ... on MemqlResult {{ {_TABLE} }} {PROBLEMS} }}"
-)
-QUERY = _query("Query", _QUERY_VARIABLES, _QUERY_FIELD)
-SNAPSHOT = _query("Snapshot", _QUERY_VARIABLES, _QUERY_FIELD.replace(_TABLE, "position rows"))
+
+
+def _memql_query(name: str, selection: str, directive: str = "") -> Document:
+    return _query(
+        name,
+        f"$query: String!, $params: JSON, $atLeast: Position, {_WAIT}",
+        "memql(query: $query, params: $params, atLeast: $atLeast, waitForMemories: $waitForMemories) "
+        f"{{ ... on MemqlResult {{ {selection} }} {PROBLEMS} }}",
+        directive,
+    )
+
+
+QUERY = _memql_query("Query", _TABLE)
+JSON_QUERY = _memql_query("Query", _JSON_TABLE)
+"""For rows that are passed on as JSON, whose times stay texts."""
+SNAPSHOT = _memql_query("Snapshot", "position rows")
 QUERY_PAGE = _query(
     "QueryPage",
     "$query: String!, $params: JSON, $asOf: AsOf!, $validAt: DateTime!",
@@ -190,7 +186,7 @@ TOOL_OUTPUT = _query(
 )
 TOOL_OUTPUT = replace(TOOL_OUTPUT, may_skip_wait=True)
 CALL_TOOL = _mutation("callTool", "... on CallToolPayload { output }")
-QUERY_FOR_MODEL = _query("QueryForModel", _QUERY_VARIABLES, _QUERY_FIELD, " @forModel")
+QUERY_FOR_MODEL = _memql_query("QueryForModel", _JSON_TABLE, " @forModel")
 CONTEXT_FOR_MODEL = _query(
     "ContextForModel",
     "$input: SearchInput!, $maxTokens: Int!, $profile: Boolean!, $now: DateTime",
@@ -223,7 +219,8 @@ CALL_SETTINGS = Document(
 )
 CONFIGURE_TENANT = _mutation("configureTenant", "... on ConfigureTenantPayload { position }")
 TYPEDEFS = Document("Typedefs", "query Typedefs { result: typedefs { text } }")
-TABLES = Document("Tables", "query Tables { result: typedefs { tables } }")
+TABLES = Document("Tables", "query Tables { result: typedefs { tables partitionsOf(owners: []) } }")
+"""The schema doesn't cover the keys of `tables`. A server that is too old to have them all refuses the second field."""
 PARTITIONS_OF = _query("PartitionsOf", "$owners: [String!]!", "typedefs { partitionsOf(owners: $owners) }")
 INFER_TYPEDEFS = Document("InferTypedefs", "query InferTypedefs { result: typedefs { inferred } }")
 
@@ -279,24 +276,17 @@ ASK = Document(
 )
 WRITE = _mutation("memqlWrite", f"... on MemqlResult {{ {_TABLE} }} {PROBLEMS}")
 
+_LIVE_ROW = "key row place timeTypes"
 LIVE = Document(
     "Live",
     f"""subscription Live($query: String!, $params: JSON, $after: String) {{
     result: memqlLive(query: $query, params: $params, after: $after) {{
         __typename
-        ... on LiveSnapshot {{ cursor columns {{ name type }} notices rows {{ key row place }} }}
-        ... on LiveDelta {{ cursor added {{ key row place }} changed {{ key row place }} removed }}
+        ... on LiveSnapshot {{ cursor columns {{ name type }} notices rows {{ {_LIVE_ROW} }} }}
+        ... on LiveDelta {{ cursor added {{ {_LIVE_ROW} }} changed {{ {_LIVE_ROW} }} removed }}
         ... on ResumeAfter {{ after }}
         {PROBLEMS}
     }}
 }}""",
     resumption=Resumption("after", "result", "ResumeAfter"),
 )
-
-
-def select_time_types(statement: Document) -> Document:
-    """Return `QUERY`, `WRITE` or `LIVE` with the types of the times in its rows, which servers have from 0.6.0."""
-    text = (
-        str(statement.text).replace(_TABLE, f"{_TABLE} timeTypes").replace("key row place", "key row place timeTypes")
-    )
-    return replace(statement, text=text)

@@ -12,7 +12,7 @@ from .core.runtime import to_json
 from .typed_times import TimeText
 
 _TYPES_KEY = "$types"
-"""The types are beside the values, so that no map of a user can pass for a time. Servers before 0.4.0 ignore them."""
+"""The types are beside the values, so that no map of a user can pass for a time."""
 
 
 def to_parameters(

@@ -196,12 +196,13 @@ class AsyncQueries:
         snapshot = raise_problems(await self._connection.read(operations.SNAPSHOT, {"query": "RETURN datetime()"}))
         variables = {"query": text, "asOf": {"position": snapshot["position"]}, "validAt": snapshot["rows"][0][0]}
         rows: list[Row] = []
-        size, document = _PAGE_ROWS, self._select_types(operations.QUERY_PAGE)
+        size = _PAGE_ROWS
         while True:
             skip = max(len(rows) - min(_OVERLAP_ROWS, size // 2), 0)
             variables["params"] = {**params, "$page": {"skip": skip, "limit": size}}
             try:
-                page = Table.parse(raise_problems((await self._connection.execute(document, variables))["result"]))
+                data = await self._connection.execute(operations.QUERY_PAGE, variables)
+                page = Table.parse(raise_problems(data["result"]))
             except StatementError as error:
                 if size == 1 or not _is_too_large(error):
                     raise
@@ -234,7 +235,7 @@ class AsyncQueries:
             "params": to_parameters(values, parameters),
         }
         table = LiveTable({}, {}, {}, ())
-        async with aclosing(self._connection.subscribe(self._select_types(operations.LIVE), variables)) as messages:
+        async with aclosing(self._connection.subscribe(operations.LIVE, variables)) as messages:
             async for data in messages:
                 table = table.apply(raise_problems(data["result"]))
                 yield table
@@ -290,9 +291,6 @@ class AsyncQueries:
     def _typed_connection(self) -> AsyncConnection:
         return self._connection.to_typed_api()
 
-    def _select_types(self, statement: Document) -> Document:
-        return operations.select_time_types(statement) if self._connection.state.has_typed_times else statement
-
     async def _set_pinned(self, id: str, pinned: bool, reason: str | None) -> Item:
         fields = without_none(id=id, pinned=pinned, reason=reason)
         return Item.parse((await self._connection.execute(operations.PIN, {"input": fields}))["result"]["item"])
@@ -304,7 +302,7 @@ class AsyncQueries:
         return change
 
     async def _run_statement(self, statement: Document, variables: dict[str, Any]) -> Table:
-        document = replace(self._select_types(statement), may_skip_wait=True)
+        document = replace(statement, may_skip_wait=True)
         return Table.parse(raise_problems(await self._connection.read(document, variables)))
 
     async def _read_pages(self, document: Document, **arguments: object) -> list[Any]:

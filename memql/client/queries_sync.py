@@ -195,12 +195,13 @@ class Queries:
         snapshot = raise_problems(self._connection.read(operations.SNAPSHOT, {"query": "RETURN datetime()"}))
         variables = {"query": text, "asOf": {"position": snapshot["position"]}, "validAt": snapshot["rows"][0][0]}
         rows: list[Row] = []
-        size, document = _PAGE_ROWS, self._select_types(operations.QUERY_PAGE)
+        size = _PAGE_ROWS
         while True:
             skip = max(len(rows) - min(_OVERLAP_ROWS, size // 2), 0)
             variables["params"] = {**params, "$page": {"skip": skip, "limit": size}}
             try:
-                page = Table.parse(raise_problems((self._connection.execute(document, variables))["result"]))
+                data = self._connection.execute(operations.QUERY_PAGE, variables)
+                page = Table.parse(raise_problems(data["result"]))
             except StatementError as error:
                 if size == 1 or not _is_too_large(error):
                     raise
@@ -233,7 +234,7 @@ class Queries:
             "params": to_parameters(values, parameters),
         }
         table = LiveTable({}, {}, {}, ())
-        with closing(self._connection.subscribe(self._select_types(operations.LIVE), variables)) as messages:
+        with closing(self._connection.subscribe(operations.LIVE, variables)) as messages:
             for data in messages:
                 table = table.apply(raise_problems(data["result"]))
                 yield table
@@ -287,9 +288,6 @@ class Queries:
     def _typed_connection(self) -> Connection:
         return self._connection.to_typed_api()
 
-    def _select_types(self, statement: Document) -> Document:
-        return operations.select_time_types(statement) if self._connection.state.has_typed_times else statement
-
     def _set_pinned(self, id: str, pinned: bool, reason: str | None) -> Item:
         fields = without_none(id=id, pinned=pinned, reason=reason)
         return Item.parse((self._connection.execute(operations.PIN, {"input": fields}))["result"]["item"])
@@ -301,7 +299,7 @@ class Queries:
         return change
 
     def _run_statement(self, statement: Document, variables: dict[str, Any]) -> Table:
-        document = replace(self._select_types(statement), may_skip_wait=True)
+        document = replace(statement, may_skip_wait=True)
         return Table.parse(raise_problems(self._connection.read(document, variables)))
 
     def _read_pages(self, document: Document, **arguments: object) -> list[Any]:

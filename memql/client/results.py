@@ -78,7 +78,7 @@ class Item:
                 LaterSentence(later["text"], datetime.fromisoformat(later["saidAt"]), later["relationId"])
                 for later in node.get("possiblyOutdatedBy", ())
             ),
-            node.get("caption", ""),
+            node["caption"],
         )
 
     @property
@@ -262,7 +262,7 @@ class Erased:
         effects = receipt["remaining"]["effects"]
         sources = tuple(effect["node"]["id"] for effect in effects if effect["reason"] == "SOURCE")
         retained = tuple(effect["node"]["id"] for effect in effects if effect["reason"] != "SOURCE")
-        count = sum(each["count"] for each in receipt["remaining"].get("counts", ()) if each["outcome"] == "RETAINED")
+        count = sum(each["count"] for each in receipt["remaining"]["counts"] if each["outcome"] == "RETAINED")
         notices = {
             "the messages that said it remain; to erase them too, pass `remaining_sources` to `erase`": sources,
             "the items in `retained` stay, and may repeat it": retained,

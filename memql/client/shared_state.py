@@ -26,7 +26,6 @@ class SharedState:
     key: str | None = field(default=None, repr=False)
     """The key for the server of a directory; None until that has been found."""
     position: int = 0
-    has_typed_times: bool = False
     unread_events: dict[str | None, int] = field(default_factory=dict)
     """The position of the last events that no read has waited for: by user, and under None for all of them."""
     missing_models: list[str] = field(default_factory=list)

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import html
 import json
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from datetime import UTC, datetime
+from datetime import UTC, date, datetime, time, timedelta
 from typing import Any, overload
 
 from .core.runtime import to_date, to_datetime, to_time
-from .typed_times import restore_times
+from .typed_times import format_time, restore_times
 
 Row = dict[str, Any]
 
@@ -22,7 +23,7 @@ _PARSERS: Mapping[str, Callable[[Any], Any]] = {
 
 
 class Table(Sequence[Row]):
-    """The result of a query: a sequence of dicts. Times are `datetime`s, nodes and relations are dicts.
+    """The result of a query: a sequence of dicts. Times have their types, nodes and relations are dicts.
 
     >>> for row in db.query("MATCH (f:Fact) RETURN f.text AS text"):
     ...     print(row["text"])
@@ -42,7 +43,7 @@ class Table(Sequence[Row]):
     @classmethod
     def parse(cls, result: Mapping[str, Any]) -> Table:
         types = _read_types(result)
-        times = result.get("timeTypes") or {}
+        times = result["timeTypes"]
         rows = (_parse_row(types, values, times.get(str(index))) for index, values in enumerate(result["rows"]))
         return cls(types, rows, result["notices"], result.get("plan"))
 
@@ -73,7 +74,7 @@ class Table(Sequence[Row]):
         arrays = {}
         for name, values in self._to_columns().items():
             try:
-                arrays[name] = pyarrow.array(_with_all_keys(values))
+                arrays[name] = pyarrow.array(_prepare_column(values))
             except pyarrow.ArrowException, OverflowError:
                 arrays[name] = pyarrow.array(_to_json(values))
         return pyarrow.table(arrays)
@@ -85,7 +86,7 @@ class Table(Sequence[Row]):
         series = []
         for name, values in self._to_columns().items():
             try:
-                series.append(polars.Series(name, _with_all_keys(values)))
+                series.append(polars.Series(name, _prepare_column(values)))
             except TypeError, OverflowError, polars.exceptions.PolarsError:
                 series.append(polars.Series(name, _to_json(values)))
         return polars.DataFrame(series)
@@ -165,13 +166,13 @@ class LiveTable(Table):
         """Return the table after a `LiveSnapshot` or a `LiveDelta`."""
         if "rows" in message:
             types = _read_types(message)
-            rows = {each["key"]: _parse_row(types, each["row"], each.get("timeTypes")) for each in message["rows"]}
+            rows = {each["key"]: _parse_row(types, each["row"], each["timeTypes"]) for each in message["rows"]}
             return LiveTable(types, rows, self._by_key, message["notices"])
         entries = [*message["added"], *message["changed"]]
         placed = sorted((each["place"], each["key"]) for each in entries if each["place"] is not None)
         rows = {
             **self._by_key,
-            **{each["key"]: _parse_row(self.types, each["row"], each.get("timeTypes")) for each in entries},
+            **{each["key"]: _parse_row(self.types, each["row"], each["timeTypes"]) for each in entries},
         }
         left_out = {*message["removed"], *(key for _, key in placed)}
         keys = [key for key in rows if key not in left_out]
@@ -221,6 +222,27 @@ def _to_utc(value: Any) -> Any:
     return value.astimezone(UTC) if isinstance(value, datetime) and value.tzinfo else value
 
 
+def _prepare_column(values: list[Any]) -> list[Any]:
+    """Return the values for Arrow or Polars. These would cut a datetime among dates, or take a number for a date."""
+    return _to_json(values) if _has_mixed_times(values) else _with_all_keys(values)
+
+
+def _has_mixed_times(values: Sequence[Any]) -> bool:
+    """Return whether a time is among values of another type, also in lists or under one key of dicts."""
+    forms = {(type(value), getattr(value, "tzinfo", None) is None) for value in values if value is not None}
+    if len(forms) > 1 and any(issubclass(type_, date | time | timedelta) for type_, _ in forms):
+        return True
+
+    members: defaultdict[str | None, list[Any]] = defaultdict(list)
+    for value in values:
+        if isinstance(value, list):
+            members[None] += value
+        elif isinstance(value, dict):
+            for key, member in value.items():
+                members[key].append(member)
+    return any(map(_has_mixed_times, members.values()))
+
+
 def _with_all_keys(values: list[Any]) -> list[Any]:
     """Give all dicts the same keys: a library that takes them from the first one would drop the others."""
     keys = dict.fromkeys(key for value in values if isinstance(value, dict) for key in value)
@@ -228,7 +250,7 @@ def _with_all_keys(values: list[Any]) -> list[Any]:
 
 
 def _to_json(values: Iterable[Any]) -> list[str | None]:
-    return [None if value is None else json.dumps(value, ensure_ascii=False, default=str) for value in values]
+    return [None if value is None else json.dumps(value, ensure_ascii=False, default=format_time) for value in values]
 
 
 def _to_cell(value: Any) -> str:

@@ -31,14 +31,12 @@ class TableReader:
         self._connection = connection
         self._rows = rows
         self._all_owners = OWNER in rows.values
-        self._max_rows = tables.get("maxReadRows", _IDS_PER_READ)
-        self.can_preview_restores = "partitionCount" in tables
-        """Servers up to 0.7.0 can't."""
+        self._max_rows: int = tables["maxReadRows"]
         if self._all_owners and owner is not None:
             raise refuse("INVALID_OPTION", "the table has a column for the owner", "owner", "leave out one of them")
 
         name = tables["caller"] if owner is None else str(owner)
-        self.owners = Owners(None if self._all_owners else name, tables.get("partitionCount", 0), {})
+        self.owners = Owners(None if self._all_owners else name, tables["partitionCount"], {})
 
     def compare_nodes(self, *, deletes: bool) -> NodeDifference:
         """Return what must be written for a table of nodes. Raise `TableError`."""

@@ -41,8 +41,7 @@ class AsyncTableWriter:
         if not any(step.changes for step in steps):
             return change
 
-        previewed = [step for step in steps if step.statement or self._reader.can_preview_restores]
-        await self._batches.check([*previewed, *difference.list_trial_steps()])
+        await self._batches.check([*steps, *difference.list_trial_steps()])
         if preview:
             answers = await self._reader.list_relying_answers(_list_changed_ids(steps))
             return replace(change, outdated_answers=tuple(answers))

@@ -40,8 +40,7 @@ class TableWriter:
         if not any(step.changes for step in steps):
             return change
 
-        previewed = [step for step in steps if step.statement or self._reader.can_preview_restores]
-        self._batches.check([*previewed, *difference.list_trial_steps()])
+        self._batches.check([*steps, *difference.list_trial_steps()])
         if preview:
             answers = self._reader.list_relying_answers(_list_changed_ids(steps))
             return replace(change, outdated_answers=tuple(answers))

@@ -179,9 +179,7 @@ REWORDINGS = {
     NAME_HINT: "",
     "a minimum relevance of 0": "`min_relevance` 0",
     "; others can be declared: applyTypedefs, declareLabel": "",
-    "; others can be declared: declareKind, declareLabel": "",  # Servers before 0.8.0 say this.
     "; others can be declared: declareRelationKind": "",
-    "indexes are automatic; declare names with the mutations declareKind and declareProperty": "indexes are automatic",
 }
 """Phrases of the server's errors and notices in the terms of the tools: a model can call nothing else."""
 TYPES_NOTE = (

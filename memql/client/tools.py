@@ -86,7 +86,7 @@ class AsyncTools:
     async def load(self) -> Self:
         """Add the fields with `@tool` that the user may call now, offer `describe_types` only if there are types, and
         return these tools. The synchronous client does that by itself, once."""
-        data = await self._fetch_types()
+        data = await self._connection.execute(operations.OWN_TOOLS, {})
         own_tools = data["result"]
         has_types = bool(data["typeSummary"])
 
@@ -98,14 +98,6 @@ class AsyncTools:
         self._lacks_named_tools = False
         self._needs_load = False
         return self
-
-    async def _fetch_types(self) -> Mapping[str, Any]:
-        try:
-            return dict(await self._connection.execute(operations.OWN_TOOLS, {}))
-        except OperationError as error:
-            if "Cannot query field" not in str(error):
-                raise
-            return {"result": [], "typeSummary": ""}  # The server is older than 0.7.0.
 
     async def _load_if_reachable(self) -> None:
         """A program may build its agent before its server runs, which the built-in tools have always allowed."""
@@ -145,7 +137,8 @@ class AsyncTools:
                 self._connection.state.note_own_call(name, arguments)
             if tool.describes_types:
                 read_arguments(TYPES_TOOL, arguments)
-                return describe_types((await self._fetch_types())["typeSummary"])
+                data = await self._connection.execute(operations.OWN_TOOLS, {})
+                return describe_types(data["typeSummary"])
             if function := self._functions.get(tool.action):
                 result = await self._run_function(function, arguments, idempotency_key)
             elif tool.action in TOOLS:
@@ -216,16 +209,9 @@ class AsyncTools:
         self, text: str, max_tokens: int, kinds: Sequence[str] | None, min_relevance: float | None, profile: bool
     ) -> str:
         where = to_filter(self._where) if self._where else None
-        fields = without_none(text=text, kinds=kinds, minRelevance=min_relevance, where=where)
+        fields = without_none(text=text, kinds=kinds, minRelevance=min_relevance, where=where, includeNodes=True)
         variables = without_none(input=fields, maxTokens=int(max_tokens), profile=profile, now=datetime.now(UTC))
-        try:
-            with_nodes = {**variables, "input": {**fields, "includeNodes": True}}
-            context = await self._connection.read_filtered(operations.CONTEXT_FOR_MODEL, with_nodes)
-        except OperationError as error:
-            if "includeNodes" not in str(error):
-                raise
-            # The server is older than 0.7.0.
-            context = await self._connection.read_filtered(operations.CONTEXT_FOR_MODEL, variables)
+        context = await self._connection.read_filtered(operations.CONTEXT_FOR_MODEL, variables)
         return describe_context(context)
 
     async def _remember(

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping
-from datetime import timedelta
-from typing import Any
+from datetime import date, time, timedelta
+from functools import wraps
+from typing import Any, cast
 
 from .core.runtime import to_date, to_datetime, to_time
 
@@ -41,6 +42,42 @@ def restore_times(value: Any, types: str | Mapping[str, Any] | None) -> Any:
         text = TimeText(value)
         text.type_name = types
         return text
+
+
+def format_time(value: date | time | timedelta) -> str:
+    """Return a date, time or duration in ISO 8601, for JSON.
+
+    >>> format_time(timedelta(days=2, minutes=90)), format_time(timedelta(seconds=-1.5)), format_time(timedelta())
+    ('P2DT1H30M', 'PT-1.5S', 'PT0S')
+    """
+    if not isinstance(value, timedelta):
+        return value.isoformat()
+
+    sign = "-" if value < timedelta() else ""
+    length = abs(value)
+    minutes, seconds = divmod(length.seconds, 60)
+    hours, minutes = divmod(minutes, 60)
+    fraction = f".{length.microseconds:06}".rstrip("0.")
+
+    days = f"{sign}{length.days}D" if length.days else ""
+    counts = {"H": str(hours), "M": str(minutes), "S": f"{seconds}{fraction}"}
+    rest = "".join(f"{sign}{count}{unit}" for unit, count in counts.items() if count != "0")
+    return f"P{days}T{rest or '0S'}" if rest or not days else f"P{days}"
+
+
+def refuse_typed_times[Function: Callable[..., Any]](function: Function) -> Function:
+    """Let a function say what has replaced the option `typed_times`, without having that in its signature."""
+
+    @wraps(function)
+    def call(*arguments: Any, **options: Any) -> Any:
+        if "typed_times" in options:
+            raise TypeError(
+                "the option `typed_times` is removed, since dates, times and durations in rows always have their "
+                "types. Leave it out, and call `isoformat()`, or `toString()` in the query, where you need a string"
+            )
+        return function(*arguments, **options)
+
+    return cast("Function", call)
 
 
 def _to_timedelta(text: str) -> timedelta:

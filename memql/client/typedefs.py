@@ -62,8 +62,8 @@ class TypedefsChange:
             additions=tuple(result["additions"]),
             breaking_changes=tuple(result["breakingChanges"]),
             broken_operations=tuple(result["brokenOperations"]),
-            access=tuple(map(TypeAccess.parse, result.get("access", ()))),
-            notices=tuple(result.get("notices", ())),
+            access=tuple(map(TypeAccess.parse, result["access"])),
+            notices=tuple(result["notices"]),
         )
 
     def log_notices(self) -> None:

@@ -13,7 +13,6 @@ from .answers import Answer, AnswerOptions, Feedback, to_answer_input
 from .connection import AsyncConnection
 from .context import AsyncContext
 from .conversation import PAGE_SIZE, AsyncConversation
-from .core.errors import OperationError
 from .core.protocol import Document
 from .failed_calls import describe_failure
 from .grants import Grant
@@ -200,21 +199,25 @@ class AsyncUser(AsyncQueries):
             weights=weights,
             arbitrate=arbitrate or None,
             minRelevance=min_relevance,
+            conversation={"key": conversation} if conversation else None,
         )
-        variables = {"input": fields, "maxTokens": max_tokens, "profile": profile}
         items = [expected] if isinstance(expected, str) else expected
-        options = without_none(
+        variables = without_none(
+            input=fields,
+            maxTokens=max_tokens,
+            profile=profile,
             now=now,
             recentTurns=read_recent_turns(recent_turns or (), question) or None,
             expected=[{"id": item} if isinstance(item, str) else item for item in items] or None,
         )
-        within = {"input": fields | {"conversation": {"key": conversation}}} if conversation else {}
-        try:
-            context = await self._read_context(variables | within, options, explain or bool(items))
-        except OperationError as error:
-            if "'conversation' is not defined" not in str(error):  # A server without this field has no fiction.
-                raise
-            context = await self._read_context(variables, options, explain or bool(items))
+
+        operation = operations.EXPLAINED_CONTEXT if explain or items else operations.CONTEXT
+        context = await self._connection.read_filtered(operation, variables)
+
+        # With `now`, the text begins with the day. That alone isn't worth a prompt.
+        has_only_day = now is not None and not context["givenItems"] and "\n" not in context["text"]
+        if has_only_day:
+            context |= {"text": "", "tokens": 0}
         return AsyncContext.parse(context, question, self._connection)
 
     async def lessons(
@@ -277,11 +280,6 @@ class AsyncUser(AsyncQueries):
 
     async def profile(self) -> Profile:
         """Return the few facts that say most about the user: who they are, their constraints and instructions."""
-        try:
-            return Profile.parse(await self._connection.read(operations.QUOTED_PROFILE, {}))
-        except OperationError as error:
-            if "Cannot query field" not in str(error):
-                raise
         return Profile.parse(await self._connection.read(operations.PROFILE, {}))
 
     async def memories(
@@ -493,20 +491,6 @@ class AsyncUser(AsyncQueries):
     async def blocked(self) -> list[str]:
         """Return the sharers that this user has blocked."""
         return [node["blockedOwner"] for node in await self._read_pages(operations.BLOCKED_SHARERS)]
-
-    async def _read_context(self, variables: dict[str, Any], options: dict[str, Any], explain: bool) -> Any:
-        if not (options or explain):
-            return await self._connection.read_filtered(operations.CONTEXT, variables)
-        try:
-            operation = operations.EXPLAINED_CONTEXT if explain else operations.FULL_CONTEXT
-            context = await self._connection.read_filtered(operation, variables | options)
-        except OperationError as error:
-            if explain or "Unknown argument" not in str(error):
-                raise
-            self._connection.state.warn_once("the server ignores `now` and `recent_turns`: upgrade it")
-            return await self._connection.read_filtered(operations.CONTEXT, variables)
-        has_only_day = "now" in options and not context["givenItems"] and "\n" not in context["text"]
-        return context | {"text": "", "tokens": 0} if has_only_day else context
 
     async def _list(self, document: Document, where: Where | None, limit: int | None, newest_first: bool) -> list[Item]:
         variables = without_none(

@@ -14,7 +14,6 @@ from .answers import Answer, AnswerOptions, Feedback, to_answer_input
 from .connection_sync import Connection
 from .context_sync import Context
 from .conversation_sync import PAGE_SIZE, Conversation
-from .core.errors import OperationError
 from .core.protocol import Document
 from .failed_calls import describe_failure
 from .grants import Grant
@@ -201,21 +200,25 @@ class User(Queries):
             weights=weights,
             arbitrate=arbitrate or None,
             minRelevance=min_relevance,
+            conversation={"key": conversation} if conversation else None,
         )
-        variables = {"input": fields, "maxTokens": max_tokens, "profile": profile}
         items = [expected] if isinstance(expected, str) else expected
-        options = without_none(
+        variables = without_none(
+            input=fields,
+            maxTokens=max_tokens,
+            profile=profile,
             now=now,
             recentTurns=read_recent_turns(recent_turns or (), question) or None,
             expected=[{"id": item} if isinstance(item, str) else item for item in items] or None,
         )
-        within = {"input": fields | {"conversation": {"key": conversation}}} if conversation else {}
-        try:
-            context = self._read_context(variables | within, options, explain or bool(items))
-        except OperationError as error:
-            if "'conversation' is not defined" not in str(error):  # A server without this field has no fiction.
-                raise
-            context = self._read_context(variables, options, explain or bool(items))
+
+        operation = operations.EXPLAINED_CONTEXT if explain or items else operations.CONTEXT
+        context = self._connection.read_filtered(operation, variables)
+
+        # With `now`, the text begins with the day. That alone isn't worth a prompt.
+        has_only_day = now is not None and not context["givenItems"] and "\n" not in context["text"]
+        if has_only_day:
+            context |= {"text": "", "tokens": 0}
         return Context.parse(context, question, self._connection)
 
     def lessons(
@@ -278,11 +281,6 @@ class User(Queries):
 
     def profile(self) -> Profile:
         """Return the few facts that say most about the user: who they are, their constraints and instructions."""
-        try:
-            return Profile.parse(self._connection.read(operations.QUOTED_PROFILE, {}))
-        except OperationError as error:
-            if "Cannot query field" not in str(error):
-                raise
         return Profile.parse(self._connection.read(operations.PROFILE, {}))
 
     def memories(
@@ -486,20 +484,6 @@ class User(Queries):
     def blocked(self) -> list[str]:
         """Return the sharers that this user has blocked."""
         return [node["blockedOwner"] for node in self._read_pages(operations.BLOCKED_SHARERS)]
-
-    def _read_context(self, variables: dict[str, Any], options: dict[str, Any], explain: bool) -> Any:
-        if not (options or explain):
-            return self._connection.read_filtered(operations.CONTEXT, variables)
-        try:
-            operation = operations.EXPLAINED_CONTEXT if explain else operations.FULL_CONTEXT
-            context = self._connection.read_filtered(operation, variables | options)
-        except OperationError as error:
-            if explain or "Unknown argument" not in str(error):
-                raise
-            self._connection.state.warn_once("the server ignores `now` and `recent_turns`: upgrade it")
-            return self._connection.read_filtered(operations.CONTEXT, variables)
-        has_only_day = "now" in options and not context["givenItems"] and "\n" not in context["text"]
-        return context | {"text": "", "tokens": 0} if has_only_day else context
 
     def _list(self, document: Document, where: Where | None, limit: int | None, newest_first: bool) -> list[Item]:
         variables = without_none(

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
-from datetime import UTC, date, datetime, timedelta
+from datetime import UTC, date, datetime, time, timedelta
 from typing import Any
 from uuid import UUID
+
+from .typed_times import format_time
 
 Where = Mapping[str, Any]
 """Conditions that must all hold, such as `{"metadata.project": "kiln", "importance": {"gte": 0.5}}`."""
@@ -60,8 +62,8 @@ def to_variable(value: Any) -> Any:
     """Return a value as JSON. Raise `ValueError` for a time without a zone, which the server would have to guess."""
     if isinstance(value, datetime) and value.tzinfo is None:
         raise ValueError(f"{value} has no time zone: use datetime.now(UTC), or value.astimezone() for local time")
-    if isinstance(value, date):
-        return value.isoformat()
+    if isinstance(value, date | time | timedelta):
+        return format_time(value)
     if isinstance(value, UUID):
         return str(value)
     if isinstance(value, Mapping):

@@ -28,15 +28,48 @@ def key(memql_db):
     return create_key(memql_db, "app", "ADMIN")
 
 
-def test_times_have_their_types_on_request(memql_db, key):
-    with memql.connect(memql_db.url, key=key, typed_times=True) as db:
-        (row,) = db.execute("CREATE (n:Invoice) SET n = $v RETURN n, duration('P1M') AS month", v=VALUES)
-        assert {name: row["n"][name] for name in VALUES} == VALUES
-        text = "MATCH (n:Invoice) RETURN n.due AS due"
-        with closing(db.live(text)) as tables:
-            assert list(next(tables)) == list(db.query(text)) == [{"due": VALUES["due"]}]
-        assert db.query("RETURN $d + $m AS d", d=row["n"]["due"], m=row["month"])[0]["d"] == date(2026, 6, 4)
-    assert memql_db.query(text)[0]["due"] == "2026-05-04"
+def test_times_have_their_types(memql_db):
+    (row,) = memql_db.execute("CREATE (n:Invoice) SET n = $v RETURN n, duration('P1M') AS month", v=VALUES)
+    assert {name: row["n"][name] for name in VALUES} == VALUES
+
+    text = "MATCH (n:Invoice) RETURN n.due AS due"
+    with closing(memql_db.live(text)) as tables:
+        assert list(next(tables)) == list(memql_db.query(text)) == [{"due": VALUES["due"]}]
+    assert memql_db.query("RETURN $d + $m AS d", d=row["n"]["due"], m=row["month"])[0]["d"] == date(2026, 6, 4)
+
+
+@pytest.mark.parametrize("value", [True, False])
+@pytest.mark.parametrize("call", ["open", "connect", "open_async", "connect_async"])
+def test_removed_option_for_times_names_its_successor(call, value, tmp_path):
+    with pytest.raises(TypeError, match=r"`typed_times` is removed.*always have their types"):
+        getattr(memql, call)(str(tmp_path), typed_times=value)
+
+
+def test_times_of_rows_can_be_passed_on_as_json(memql_db, ann):
+    table = memql_db.execute("CREATE (n:Invoice) SET n = $v RETURN n, [n.due, n.term, 1] AS mixed", v=VALUES)
+    values = {name: table[0]["n"][name] for name in VALUES}
+
+    metadata = ann.remember("An invoice", metadata=values).metadata
+    assert (metadata["at"], metadata["term"], metadata["early"]) == ("09:30:00", "P2DT1.5S", "PT-1H-30M")
+    assert table.to_arrow()["mixed"].to_pylist() == ['["2026-05-04", "P2DT1.5S", 1]']
+    assert table.to_arrow()["n"][0]["due"].as_py() == VALUES["due"]
+
+    arguments = {"memql": "RETURN {term: duration('P2D')} AS terms"}
+    assert '{"term":"P2D"}' in ann.tools(names=["query"]).call("query", arguments)
+
+
+@pytest.mark.parametrize(
+    ("first", "second"),
+    [
+        ("date('2026-05-04')", "datetime('2026-05-04T09:00Z')"),
+        ("datetime('2026-05-04T09:00Z')", "localdatetime('2026-05-04T09:00')"),
+        ("duration('P1D')", "3"),
+        ("{due: [date('2026-05-04')]}", "{due: [1]}"),
+    ],
+)
+def test_arrow_has_times_of_several_types_as_json(memql_db, first, second):
+    table = memql_db.query(f"UNWIND [{first}, {second}] AS value RETURN value")
+    assert table.to_arrow()["value"].type == "string"
 
 
 def test_uuid_is_its_text(memql_db, ann):

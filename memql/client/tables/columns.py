@@ -274,7 +274,7 @@ def _list_foreign_keys(data: Mapping[str, Any], target: NodeType) -> list[Field]
     is_list = data["type"].startswith("[")
     is_required = data["type"].endswith("!") and not is_list
     is_outgoing = data["direction"] == "out"
-    properties = tuple(map(Field.parse, data.get("properties", ())))
+    properties = tuple(map(Field.parse, data["properties"]))
 
     fields = []
     for key in target.keys:
@@ -325,7 +325,7 @@ def _name_link_fields(type_: NodeType, data: Mapping[str, Any], target: NodeType
     far_keys = [_create_foreign_key(data["name"], relation) for relation in relations]
 
     # Within one type, its name means the near end.
-    ends = _name_keys([type_.name, *data.get("inverseNames", ())], near_keys)
+    ends = _name_keys([type_.name, *data["inverseNames"]], near_keys)
     far_ends = _name_keys([target.name, data["name"]], far_keys)
     ends |= {name: field for name, field in far_ends.items() if name not in ends or name.startswith(data["name"])}
 

@@ -86,11 +86,9 @@ class NodeType:
         properties = tuple(map(Field.parse, data["properties"]))
         fields = {field.property: field for field in (OWNER, *properties)}
 
-        # Servers up to 0.7.0 only mark the unique fields.
-        own_keys = [{"properties": [field.property], "isForTenant": False} for field in properties if field.is_unique]
         unique_keys = tuple(
             UniqueKey(tuple(fields[name] for name in key["properties"]), key["isForTenant"])
-            for key in data.get("uniqueKeys", own_keys)
+            for key in data["uniqueKeys"]
             if fields.keys() >= set(key["properties"])
         )
         return cls(
@@ -98,8 +96,8 @@ class NodeType:
             label=data["label"],
             is_shared=data["domain"] == "organization",
             properties=properties,
-            team_owner=data.get("owner"),
-            has_authors=data.get("hasAuthors", False),
+            team_owner=data["owner"],
+            has_authors=data["hasAuthors"],
             unique_keys=unique_keys,
         )
 

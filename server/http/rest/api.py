@@ -30,7 +30,6 @@ _CONTEXT = Document(
         omittedAlways { kind name id omittedCount totalCount }
     }
 }""",
-    newer_selection="omittedAlways { kind name id omittedCount totalCount }",
 )
 """The client's also reads the hits with their sources, which this route doesn't return."""
 _LISTS = {"memory": operations.MEMORIES, "fact": operations.FACTS, "statement": operations.STATEMENTS}
@@ -253,7 +252,7 @@ async def query(call: Call, request: types.QueryRequest) -> types.Rows:
     if request.all_users and PARTITION_HEADER not in call.request.headers:
         connection = connection.in_partition(EACH)
     variables = {"query": request.query, "params": request.parameters}
-    table = raise_problems(await connection.read(operations.QUERY, variables))
+    table = raise_problems(await connection.read(operations.JSON_QUERY, variables))
     columns = [column["name"] for column in table["columns"]]
     rows = [dict(zip(columns, row, strict=True)) for row in table["rows"]]
     return types.Rows(columns=columns, rows=rows, notices=call.list_notices(*table["notices"]))
