@@ -48,7 +48,7 @@ export default function TypesEditor({ appliedText, onApplied, onCancel }: TypesE
   const change = isPreviewCurrent ? preview.data : undefined;
   const isBreaking = Boolean(change?.breakingChanges.length);
 
-  // The preview is never forced, so it refuses a private type whose nodes would stay public.
+  // Force doesn't accept exposure, so a private type whose nodes would stay public is refused.
   const apply = useMutation<unknown, ApiError>({
     mutationFn: async () => {
       const input = { text: draft, force: isBreaking };
