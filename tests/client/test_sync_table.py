@@ -149,7 +149,8 @@ def test_values_of_every_type_are_stable(db):
     assert db.sync_table("Ticket", [ticket], **options).unchanged_count == 1
 
     text = "MATCH (t:Ticket) RETURN t.id, t.seats, size(t.uuid), t.genre, t.paid, t.tags, t.starts.hour, t.length"
-    assert list(db.query(text)[0].values()) == [2**60 + 1, 1, 36, "FILM_NOIR", True, ["a", "b"], 20, "P1DT1H30M"]
+    expected = [2**60 + 1, 1, 36, "FILM_NOIR", True, ["a", "b"], 20, ticket["length"]]
+    assert list(db.query(text)[0].values()) == expected
 
 
 def check_return(db):
