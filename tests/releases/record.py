@@ -1,7 +1,7 @@
-"""Record the interfaces and the stored files of this tree as a release: `python -m tests.releases.record`.
+"""Record the files that this tree stores, as a release: `python -m tests.releases.record`.
 
-It creates the folder of `server.__version__` beside this file, and needs `etcd`, Node.js, the embedding model and the
-parser. A recorded release is never rewritten.
+It creates the folder of `server.__version__` beside this file, and needs `etcd`, the embedding model and the parser.
+A recorded release is never rewritten.
 """
 
 import asyncio
@@ -19,7 +19,6 @@ import httpx
 
 import memql
 from server import __version__
-from server.cli.typedefs import generate_schema
 from server.cluster.etcd import Get, prefix_end
 from server.cluster.etcd_client import EtcdClient
 from tests.harness.embedding_api import serve_api
@@ -29,15 +28,7 @@ from tests.harness.scripted_claims import serve_claims
 from tests.harness.servers.etcd_process import create_node_directory, run_etcd
 from tests.harness.servers.webhook_receiver import CREATE_WEBHOOK, WebhookReceiver
 from tests.harness.waiting import wait_until
-from tests.releases import (
-    client_packages,
-    interfaces,
-    sample_chats,
-    sample_data,
-    sample_decisions,
-    sample_desk,
-    sample_shop,
-)
+from tests.releases import sample_agent, sample_chats, sample_data, sample_decisions, sample_desk, sample_shop
 from tests.releases.release_files import FOLDER, KEY_PREFIX, SECRET_PREFIX, ask
 from tests.server.conftest import Caller, run_server
 
@@ -57,53 +48,15 @@ def main() -> None:
         work = Path(directory)
         draft = work / "release"  # A failure must not leave half a release.
         draft.mkdir()
-        asyncio.run(record_interfaces(draft, work))
-        record_client(draft)
-        record_typed_client(draft)
         record_shop(draft, work / "shop")
         record_desk(draft, work / "desk")
-        record_applications(draft, work / "clients")
+        record_agent(draft, work / "agent")
         asyncio.run(record_data(draft, work))
         record_chats(draft, work / "chats")
         record_decisions(draft, work / "decisions")
         asyncio.run(record_cluster(draft, work))
         shutil.copytree(draft, release)
     sys.stdout.write(f"recorded {release}\n")
-
-
-async def record_interfaces(release: Path, work: Path) -> None:
-    lists = {name: list(list_lines()) for name, list_lines in interfaces.LISTS.items()}
-    lists["mcp_tools"] = await interfaces.list_mcp_tools()
-    async with run_server(work / "empty") as caller:
-        lists["routes"] = await interfaces.list_routes(caller)
-        lists["rest"] = await interfaces.list_rest_fields(caller)
-    for name, lines in lists.items():
-        (release / f"{name}.txt").write_text("".join(f"{line}\n" for line in lines), "utf-8")
-    (release / "schema.graphql").write_text(interfaces.print_bare_schema(), "utf-8")
-
-
-def record_client(release: Path) -> None:
-    run_memql("codegen", (FOLDER / "client_operations.graphql").relative_to(ROOT), "--out", release / "client")
-    shutil.copy(FOLDER / "client_program.py", release)
-
-
-def record_typed_client(release: Path) -> None:
-    types = (FOLDER / "types.graphql").relative_to(ROOT)
-    operations = (FOLDER / "typed_operations.graphql").relative_to(ROOT)
-    run_memql("codegen", operations, "--typedefs", types, "--out", release / "typed_client")
-    (release / "typed_schema.graphql").write_text(generate_schema(str(ROOT / types)), "utf-8")
-    shutil.copy(ROOT / types, release)
-    shutil.copy(FOLDER / "typed_program.py", release)
-
-
-def record_applications(release: Path, clients: Path) -> None:
-    """Keep the programs that use REST and the Python and TypeScript clients, and the clients themselves."""
-    client_packages.install_python_client(clients)
-    client_packages.install_typescript_client(clients)
-    client_packages.compile_applications(clients, shutil.copy(FOLDER / "application.mts", clients))
-    pack(clients, release / "clients.tar.xz")
-    for name in ("application.py", "application.mts", "rest_program.py"):
-        shutil.copy(FOLDER / name, release)
 
 
 async def record_data(release: Path, work: Path) -> None:
@@ -144,7 +97,7 @@ async def record_data(release: Path, work: Path) -> None:
 def record_chats(release: Path, data: Path) -> None:
     """Write a data directory with tracked items, pending pleas and a model's replies, and the state of each user."""
     with serve_api(sample_chats.respond_as_model) as api:
-        settings = {"fact_extractor": "openai", "llm.base_url": api.url, "limits.model_gather_ms": 0}
+        settings = {"language_model": "openai", "llm.base_url": api.url, "limits.model_gather_ms": 0}
         with memql.open(data, settings=settings) as db:
             sample_chats.add_model_readings(db.user("dora"))
     with memql.open(data) as db:
@@ -174,7 +127,7 @@ def record_shop(release: Path, data: Path) -> None:
         for tenant, partitions in sample_shop.TENANTS.items():
             sample_chats.mutate(server, "createTenant", name=tenant, partitions=partitions)
             with memql.open(data, tenant=tenant) as db:
-                sample_shop.fill(db, (release / "types.graphql").read_text("utf-8"))
+                sample_shop.fill(db, (FOLDER / "types.graphql").read_text("utf-8"))
                 for user in map(db.user, sample_shop.USERS):
                     wait_until(lambda user=user: all(sample_shop.read_state(user).values()))
                 states[tenant] = {name: sample_shop.read_state(db.user(name)) for name in sample_shop.USERS}
@@ -183,12 +136,9 @@ def record_shop(release: Path, data: Path) -> None:
 
 
 def record_desk(release: Path, data: Path) -> None:
-    """Write a data directory that has the help desk with and without partitions, what each user sees of it, an export,
-    and the schema of its types."""
+    """Write a data directory that has the help desk with and without partitions, what each user sees of it, and an
+    export."""
     types = FOLDER / "desk_types.graphql"
-    shutil.copy(types, release)
-    (release / "desk_schema.graphql").write_text(generate_schema(str(types)), "utf-8")
-
     states = {}
     with serve_claims() as (_, settings), memql.open(data, settings=settings) as server:
         for tenant, partitions in sample_desk.TENANTS.items():
@@ -198,10 +148,32 @@ def record_desk(release: Path, data: Path) -> None:
                 states[tenant] = sample_desk.read_state(db, tenant)
     write_json(release / "desk.json", states)
     pack_tenants(data, release / "desk.tar.xz")
+    pack_export(data, "whole", release / "desk.jsonl.xz")
 
+
+def record_agent(release: Path, data: Path) -> None:
+    """Write a data directory that has an agent's work with and without partitions, what each user sees of it, and an
+    export. The server stops in the middle of a sync."""
+    states = {}
+    with memql.open(data) as server:
+        for tenant, partitions in sample_agent.TENANTS.items():
+            sample_chats.mutate(server, "createTenant", name=tenant, partitions=partitions)
+            with memql.open(data, tenant=tenant) as db:
+                outputs = sample_agent.fill(db)
+                states[tenant] = {"state": sample_agent.read_state(db), "tool_outputs": outputs}
+
+        sample_agent.begin_sync(server)
+        assert sample_agent.count_missing_vectors(server) == sample_agent.SYNCED_PAGES
+
+    write_json(release / "agent.json", states)
+    pack_tenants(data, release / "agent.tar.xz")
+    pack_export(data, "whole", release / "agent.jsonl.xz")
+
+
+def pack_export(data: Path, tenant: str, path: Path) -> None:
     export = data.with_suffix(".jsonl")
-    run_memql("export", export, "--tenant", "whole", "--data", data, "--set", "embedder=none")
-    (release / "desk.jsonl.xz").write_bytes(lzma.compress(export.read_bytes()))
+    run_memql("export", export, "--tenant", tenant, "--data", data, "--set", "embedder=none")
+    path.write_bytes(lzma.compress(export.read_bytes()))
 
 
 def pack_tenants(data: Path, archive_path: Path) -> None:
