@@ -94,3 +94,8 @@ class ConfigureTenant(Command):
     withheld_labels: tuple[str, ...] | None = None
     read_calls: bool | None = None
     unread_tools: tuple[str, ...] | None = None
+
+
+class MigrateJournal(Command):
+    """End the migration of a journal, and store the settings that it has only by the format of its first record. No
+    interface offers it."""

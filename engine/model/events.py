@@ -250,10 +250,6 @@ class TypesDeclared:
     text: str
     constraints: TypeConstraints
 
-    @property
-    def has_caller_rules(self) -> bool:
-        return self.constraints.has_caller_rules
-
 
 @dataclass(slots=True)
 class MembersChanged:
@@ -427,7 +423,9 @@ def apply_declaration(catalog: Catalog, event: Event) -> Catalog:
         case IndexDropped(name):
             return catalog.with_indexes(*(each for each in catalog.indexes if each.name != name))
         case TenantConfigured():
-            return catalog.with_settings(replace(catalog.settings, **asdict(event)))
+            # An event without `read_calls` leaves it as it is.
+            read_calls = catalog.settings.read_calls if event.read_calls is None else event.read_calls
+            return catalog.with_settings(replace(event.settings, read_calls=read_calls))
         case TypesDeclared(text, constraints):
             return catalog.with_types(text, constraints)
         case TenantPartitioned():

@@ -18,22 +18,15 @@ from pydantic import TypeAdapter
 
 from engine.model.events import (
     EVENTS,
-    DependentsFollowed,
     Event,
-    IndexDeclared,
-    IndexDropped,
     ItemErased,
     ItemRecorded,
     ItemRetired,
-    MembersChanged,
     RecordCopied,
-    RecordUndone,
     RelationRecorded,
     RelationsErased,
     StateFolded,
-    StatementExecuted,
     TenantConfigured,
-    TenantPartitioned,
     TypesDeclared,
     Vector,
     VectorRecorded,
@@ -42,12 +35,9 @@ from engine.model.events import (
 from engine.model.relation_runs import MIN_RUN_ROWS, RUN_TAG, RelationRun, decode_run, encode_run, find_runs, list_rows
 from engine.model.retained_items import Retention
 from engine.model.state import ItemState, create_item_state
-from memql.catalog.access_rules import is_team_owner
-from memql.catalog.kinds import CALL_KIND, is_lookalike
 from memql.catalog.tenant_settings import DEFAULT_LABELS
 from memql.catalog.type_constraints import TypeConstraints
 from memql.errors import Problem
-from memql.types.plain_nodes import PLAIN_KIND
 from memql.types.values import FOREVER, Value, properties_from_json, properties_to_json
 
 RECORD_VERSION = 10
@@ -57,13 +47,12 @@ plain nodes; version 6 added the labels of `TenantConfigured`; version 7 added `
 `TenantPartitioned`, `RecordCopied` and `DependentsFollowed`; version 9 added runs of relations, access rules,
 `MembersChanged` and the items of teams; version 10 added the time and the seed of `StatementExecuted`, the rules
 that tie a record to its caller, and the calls of tools, with the settings and the mark by which they are read."""
-SEED_VERSION = 10
-CALLS_VERSION = 10
-_RUNS_VERSION = 9
-PREFIX_BYTES = 7
-RUNS_PREFIXES = tuple((b'{"v":%d,' % each)[:PREFIX_BYTES] for each in range(_RUNS_VERSION, RECORD_VERSION + 1))
-"""The first bytes of the headers that may have runs."""
-RUN_SAVING = 20
+MARK = "reads_calls"
+"""The key in the header of a journal's first record. Without it, the journal began with `readCalls: false`, and has
+to be migrated."""
+RUN_STRUCTURE = f'"t":"{RUN_TAG}"'.encode()
+"""What the header of a record with a run of relations contains."""
+_RUN_SAVING = 20
 """A relation takes about so many times the bytes in a header that it takes in a run."""
 GENESIS = bytes(32)
 """The previous hash of the first record."""
@@ -80,11 +69,7 @@ _ERASURES = frozenset({ItemErased, VersionsErased, RelationsErased})
 @dataclass(frozen=True, slots=True)
 class Record:
     """The result of one command. `ids` are returned to the caller, in the order of the command. `key` and `request` are
-    digests of the idempotency key and of the request (empty: none).
-
-    `reads_calls` marks the first record of a journal that reads the calls of tools until an administrator decides. It
-    is no event, so that the first write of a tenant is like any other to undo, subscriptions and the audit log.
-    """
+    digests of the idempotency key and of the request (empty: none)."""
 
     position: int
     recorded_at: int
@@ -94,7 +79,6 @@ class Record:
     ids: tuple[str, ...] = ()
     key: bytes = b""
     request: bytes = b""
-    reads_calls: bool = False
     item_events: tuple[ItemRecorded, ...] = field(init=False, compare=False, repr=False)
     relation_events: tuple[RelationRecorded, ...] = field(init=False, compare=False, repr=False)
     other_events: tuple[Event, ...] = field(init=False, compare=False, repr=False)
@@ -363,58 +347,6 @@ def chain_hash(previous: bytes, header: bytes) -> bytes:
     return hashlib.sha256(previous + header).digest()
 
 
-def _required_version(events: Sequence[Event]) -> int:
-    """Return the oldest record version that can hold these events, so that an older MemQL refuses only the records that
-    it would misread."""
-    types = set(map(type, events))
-    if StatementExecuted in types and any(type(event) is StatementExecuted and event.now for event in events):
-        return SEED_VERSION
-    if TypesDeclared in types and any(type(event) is TypesDeclared and event.has_caller_rules for event in events):
-        return 10
-    if TenantConfigured in types and any(map(_configures_calls, events)):
-        return CALLS_VERSION
-    if any(type(event) is ItemRecorded and event.kind == CALL_KIND and _is_built_in(event) for event in events):
-        return CALLS_VERSION
-    owners = {event.owner for event in events if type(event) is ItemRecorded}
-    has_rules = TypesDeclared in types and any(map(_declares_rules, events))
-    if has_rules or MembersChanged in types or any(map(is_team_owner, owners)):
-        return 9
-    if types & {TenantPartitioned, RecordCopied, DependentsFollowed}:
-        return 8
-    if TypesDeclared in types:
-        return 7
-    if TenantConfigured in types and any(
-        type(it) is TenantConfigured and (it.labels_since or it.settings.changed_labels) for it in events
-    ):
-        return 6
-    if types & {IndexDeclared, IndexDropped, TenantConfigured} or any(
-        type(event) is ItemRecorded and event.kind == PLAIN_KIND for event in events
-    ):
-        return 5
-    if VectorRecorded in types:
-        return 4
-    if RecordUndone in types or any(
-        isinstance(event, ItemRecorded) and event.vector and event.vector.passages for event in events
-    ):
-        return 3
-    return 2 if types & {VersionsErased, RelationsErased} else 1
-
-
-def _configures_calls(event: Event) -> bool:
-    return isinstance(event, TenantConfigured) and (event.read_calls is not None or bool(event.unread_tools))
-
-
-def _is_built_in(event: ItemRecorded) -> bool:
-    return not is_lookalike(event.kind, event.id)
-
-
-def _declares_rules(event: Event) -> bool:
-    """Return whether an event has constraints that an older MemQL would ignore."""
-    if not isinstance(event, TypesDeclared):
-        return False
-    return event.constraints.has_rules or event.constraints.has_ranges or bool(event.constraints.tenant_keys)
-
-
 def _encode_frames(events: Sequence[Event], entropy: Callable[[int], bytes]) -> tuple[bytes, bytes]:
     """Return the frames of these events, and their digests."""
     salts = entropy(SALT_BYTES * len(events))
@@ -432,15 +364,14 @@ def _encode_frames(events: Sequence[Event], entropy: Callable[[int], bytes]) -> 
     return b"".join(frames), b"".join(digests)
 
 
-def encode_record(record: Record, previous: bytes, entropy: Callable[[int], bytes]) -> StoredRecord:
+def encode_record(
+    record: Record, previous: bytes, entropy: Callable[[int], bytes], *, is_marked: bool = True
+) -> StoredRecord:
     """Encode `record` for the journal, after the record whose hash is `previous`. `entropy` returns random bytes, for
-    salts."""
+    salts. `is_marked` is false for a journal that is written anew from one without the `MARK`."""
     frames, digests = _encode_frames(_list_framed_events(record), entropy)
-    version = _required_version(record.item_events + record.other_events)
-    if record.reads_calls:
-        version = max(version, CALLS_VERSION)
     fields = {
-        "v": max(version, _RUNS_VERSION) if record.relation_runs else version,
+        "v": RECORD_VERSION,
         "position": record.position,
         "at": record.recorded_at,
         "actor": record.actor,
@@ -452,8 +383,8 @@ def encode_record(record: Record, previous: bytes, entropy: Callable[[int], byte
     }
     if record.relation_runs and record.ids == _list_version_ids(record.events):
         fields |= {"ids": (), "has_version_ids": True}
-    if record.reads_calls:
-        fields["reads_calls"] = True
+    if is_marked and record.position == 1:
+        fields[MARK] = True
 
     header = orjson.dumps(fields | {"digests": digests.hex()})
     return StoredRecord(record.position, record.recorded_at, header, frames, chain_hash(previous, header))
@@ -494,8 +425,11 @@ def read_item_frames(record: Record, stored_record: StoredRecord) -> list[bytes 
 
 def weigh_record(stored_record: StoredRecord) -> int:
     """Return about the bytes that a record would have without runs. They tell what it costs to decode."""
-    header = stored_record.header
-    return len(header) * (RUN_SAVING if header[:PREFIX_BYTES] in RUNS_PREFIXES else 1) + len(stored_record.frames)
+    return weigh_header(stored_record.header) + len(stored_record.frames)
+
+
+def weigh_header(header: bytes) -> int:
+    return len(header) * (_RUN_SAVING if RUN_STRUCTURE in header else 1)
 
 
 def read_record_version(stored_record: StoredRecord) -> int:
@@ -585,7 +519,6 @@ def decode_record(
             _list_version_ids(events) if header.get("has_version_ids") else tuple(header["ids"]),
             bytes.fromhex(header["key"]),
             bytes.fromhex(header["request"]),
-            header.get("reads_calls") is True,
         )
     except (ValueError, LookupError, TypeError, struct.error, AttributeError) as error:
         return RecordDamage(stored_record.position, f"it cannot be read ({type(error).__name__})")

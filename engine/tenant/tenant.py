@@ -17,7 +17,6 @@ from engine.database.journal.journal import JOURNAL_READ_ERRORS, JournalError
 from engine.database.journal.record_log import NOT_OWNER, RecordLog
 from engine.database.journal.record_source import RecordSource
 from engine.database.journal.recovery import EVIDENCE, JournalDamage, open_journal, rebuild_index
-from engine.database.journal.rollback import discard_erased_rollback_copy
 from engine.database.journal.salvage import REPAIR_MARKER
 from engine.database.live.live_queries import LiveQueries
 from engine.database.projections.analysis_file import AnalysisFile
@@ -77,6 +76,7 @@ from engine.runtime.key_locks import KeyLocks
 from engine.runtime.priorities import current_turn
 from engine.runtime.refusals import RefusedError, unwrap
 from engine.runtime.worker import WorkerStatus
+from engine.tenant.migrations import migrate, needs_migration
 from engine.tenant.readiness import Readiness
 from engine.tenant.removals import add_removals, add_withheld_echoes, may_remove_sentences
 from engine.tenant.sqlite_purger import SqlitePurger
@@ -179,9 +179,8 @@ class Tenant:
         )  # fmt: skip
         for worker in self._workers.values():
             worker.wake()
-        if log.is_follower:
-            self._lifecycle.pause()
-        else:
+        self._lifecycle.pause()
+        if not log.is_follower:
             self.start_writing()
 
     @classmethod
@@ -220,6 +219,11 @@ class Tenant:
             self.search_counts.flush()
         if self.columns.has_copies:
             self.show_copies()
+        if needs_migration(self):
+            # Its erasures may have left copies in the unused space of the journal's file.
+            self._mark_for_purge()
+            self._sqlite_purger.note_erasure()
+            migrate(self)
         self._lifecycle.resume()
 
     def _on_commit(self, records: Sequence[Record]) -> None:
@@ -244,7 +248,6 @@ class Tenant:
         self.readiness.on_commit(records)
         if records[0].erases_content:
             self._mark_for_purge()
-            discard_erased_rollback_copy(self.directory, self.journal)
 
     def _mark_for_purge(self) -> None:
         """Let the next process finish the purge, if this one doesn't. A cluster keeps track of that in etcd."""
@@ -390,7 +393,6 @@ class Tenant:
             self.checkpoint_writer.purge()
             self.column_files.purge()
             self._shape_file.purge()
-            discard_erased_rollback_copy(self.directory, self.journal)
             sync_directories(self.directory)  # The stores don't sync the deletion of their files.
         except OSError:
             is_purged = False

@@ -154,10 +154,6 @@ class Catalog:
     def with_settings(self, settings: TenantSettings) -> Catalog:
         return replace(self, settings=settings, version=self.version + 1)
 
-    def with_calls_by_default(self, reads_calls: bool) -> Catalog:
-        """Return the catalog of a journal whose first record has this mark. The version stays: nothing is declared."""
-        return replace(self, settings=replace(self.settings, reads_calls_by_default=reads_calls))
-
     def with_types(self, typedefs: str, types: TypeConstraints) -> Catalog:
         """Return a catalog with these types. One with the label of calls takes the place of the built-in kind for
         good, since its nodes outlast it. Stored types may have that label."""

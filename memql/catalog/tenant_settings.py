@@ -33,16 +33,13 @@ class TenantSettings:
     labels_since: int = 0
     """When the ignored or pinned labels last changed. What was derived before then is revised."""
     read_calls: bool | None = None
-    """Whether calls of tools become items, and may reach prompts. None until an administrator decides."""
+    """Whether calls of tools become items, and may reach prompts. None until it is set, which counts as true."""
     unread_tools: tuple[str, ...] = ()
     """The tools whose calls are left out, by their exact names."""
-    reads_calls_by_default: bool = True
-    """False in a tenant that a release before 0.8.0 has begun, whose manual promised that calls aren't read. No command
-    changes it: it is a mark of the journal's first record."""
 
     @property
     def reads_calls(self) -> bool:
-        return self.reads_calls_by_default if self.read_calls is None else self.read_calls
+        return self.read_calls is not False
 
     def reads_tool(self, name: str) -> bool:
         """Return whether the calls of a tool become items, and may reach prompts."""

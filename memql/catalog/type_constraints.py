@@ -203,11 +203,6 @@ class TypeConstraints:
         return bool(self.rules or self.teams)
 
     @cached_property
-    def has_ranges(self) -> bool:
-        types: tuple[NodeConstraint | RelationConstraint, ...] = (*self.nodes, *self.relations)
-        return any(field.range != NO_RANGE for type_ in types for field in type_.properties)
-
-    @cached_property
     def has_caller_rules(self) -> bool:
         """Whether something has `@caller`, or a whole type has `@user`."""
         has_nodes = any(node.is_user or any(field.is_caller for field in node.properties) for node in self.nodes)

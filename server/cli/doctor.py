@@ -52,13 +52,13 @@ def doctor(
 
 
 def _run_checks(settings: Settings, url: str | None) -> Iterator[tuple[str, Finding]]:
-    from server.diagnosis import calls, cluster, files, languages, load, model_backlog, models, network, partitions
+    from server.diagnosis import cluster, files, languages, load, model_backlog, models, network, partitions
     from server.diagnosis.finding import Finding
 
     checks = {
         "settings": network.check_settings, "access": network.check_access, "disk": files.check_disk,
         "permissions": files.check_permissions, "keys": files.check_keys, "tenants": files.check_tenants,
-        "partitions": partitions.check_partitions, "tool calls": calls.check_calls,
+        "partitions": partitions.check_partitions,
         "backups": files.check_backups, "embedder": models.check_embedder, "languages": languages.check_languages,
         "parser": models.check_parser, "language model": models.check_language_model,
         "model budget": partitions.check_model_budget,

@@ -62,9 +62,9 @@ class NodeReport:
     unpurged_places: Mapping[str, Sequence[str]] = field(default_factory=dict)
     """Where content may be left that was erased from its tenants."""
     record_version: int = 4
-    """The newest format of records that it knows. Only this keeps out a node of 0.1.0, which reads no other version."""
+    """The newest format of records that it knows. It keeps out the nodes that don't read the cluster's version."""
     cluster_version: int = 2
-    """The newest version of the cluster that it knows. Releases up to 0.6.0 don't report it."""
+    """The newest version of the cluster that it knows. The reports of versions 1 and 2 lack this field."""
     settings: Mapping[str, str] = field(default_factory=dict)
     """The settings that all nodes should share, as far as they differ from the defaults."""
 

@@ -15,7 +15,7 @@ from engine.database.journal.journal import Journal, JournalError
 from engine.database.journal.record_log import NOT_OWNER
 from engine.database.journal.recovery import JOURNAL_NEWER, JournalDamage, open_journal, set_aside_journal
 from engine.database.journal.salvage import JOURNAL_FILE, connect_read_only, find_uid, read_uid, walk_batches
-from engine.model.record_format import CALLS_VERSION, GENESIS, RECORD_VERSION, RecordDamage, read_record_version
+from engine.model.record_format import GENESIS, RECORD_VERSION, RecordDamage, read_record_version
 from engine.runtime.clock import Clock, ClusterClock
 from engine.runtime.refusals import RefusedError
 from engine.tenant.partitions.journals import create_journal, name_journal, parse_journal_name
@@ -164,16 +164,11 @@ class ClusterTenants:
     def create_partitioned(self, name: str, partitions: PartitionMap, clock: Clock) -> bool | Refusal:
         if (missing := self.check_exists(name)) is None or missing is ETCD_UNAVAILABLE:
             return missing or False
-        try:
-            self.membership.version.advance()  # A new cluster may be about to do so.
-            reads_calls = self.membership.version.check_record(CALLS_VERSION) is None
-        except EtcdError:
-            return ETCD_UNAVAILABLE
 
         with TemporaryDirectory() as folder:
             directories = {partition: Path(folder, str(partition)) for partition in partitions.partitions}
             for partition, directory in directories.items():
-                create_journal(directory, partitions, partition, clock, reads_calls=reads_calls)
+                create_journal(directory, partitions, partition, clock)
             refusal = self.add_partitioned(name, partitions, directories)
         return True if refusal is None else refusal.problems[0].code != "TENANT_EXISTS" and refusal
 

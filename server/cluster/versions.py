@@ -7,7 +7,6 @@ serves in a cluster whose version it doesn't know. The methods and functions rai
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Literal
 
 import structlog
 
@@ -24,17 +23,15 @@ class Formats:
 
     records: int
     calls: int
-    webhooks: int = 1
+    webhooks: int
 
 
 CLUSTER_VERSIONS: Mapping[int, Formats] = {
-    3: Formats(records=9, calls=1),
     4: Formats(records=10, calls=1, webhooks=2),
 }
 """The versions with which this release can run. docs/internals/cluster.md says how to add one.
 
-Version 1 is that of 0.1.0, and 2 that of 0.2.0 to 0.6.0, which added accounts and logins. Their logs are read, but
-their nodes announce nothing, and can't run beside later ones."""
+The logs of all earlier versions are read, but their nodes have to be stopped first."""
 
 
 class ClusterVersion:
@@ -66,18 +63,11 @@ class ClusterVersion:
 
     def check_record(self, record_version: int) -> Refusal | None:
         """Return a refusal if some node may be unable to read a record of this version."""
-        return self._check_format("records", record_version)
-
-    def check_webhook(self, webhook_format: int) -> Refusal | None:
-        """Return a refusal if some node may be unable to read a webhook of this format."""
-        return self._check_format("webhooks", webhook_format)
-
-    def _check_format(self, name: Literal["records", "webhooks"], number: int) -> Refusal | None:
-        if number > getattr(self.formats, name):
+        if record_version > self.formats.records:
             self.refresh()  # Another node may have raised the version a moment ago, and sent its record here.
-        if number <= getattr(self.formats, name):
+        if record_version <= self.formats.records:
             return None
-        message = f"this needs {name} of version {number}, which not all nodes of the cluster can read"
+        message = f"this needs records of version {record_version}, which not all nodes of the cluster can read"
         return unavailable("CLUSTER_VERSION", message, "complete the upgrade: `memql cluster status` names the nodes")
 
     def initialize(self) -> None:

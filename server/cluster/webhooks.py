@@ -4,7 +4,7 @@ import threading
 from collections.abc import Iterator
 
 from engine.database.journal.record_log import NOT_OWNER
-from engine.runtime.refusals import RefusedError, unwrap
+from engine.runtime.refusals import RefusedError
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from server.cluster.etcd import (
@@ -59,12 +59,6 @@ class ClusterWebhooks:
         with self._lock:
             if not any(self._try_update(tenant, change) for _ in range(_ATTEMPTS)):
                 raise RefusedError(NOT_OWNER)
-
-    def check_format(self, webhook: Webhook) -> None:
-        try:
-            unwrap(self._tenants.membership.version.check_webhook(webhook.format))
-        except EtcdError:
-            raise RefusedError(ETCD_UNAVAILABLE) from None
 
     def _try_update(self, tenant: Tenant, change: WebhookChange) -> bool:
         key, tenant_key = (

@@ -10,7 +10,6 @@ from pathlib import Path
 
 from engine.database.journal.journal import JOURNAL_READ_ERRORS
 from engine.database.journal.recovery import JournalDamage, inspect_journal
-from engine.database.journal.rollback import ROLLBACK
 from engine.database.projections.graph.allocator import CLEARING_ADVICE, UNCLEARED_MEMORY, is_new_memory_cleared
 from engine.runtime.clock import SystemClock
 from engine.runtime.refusals import RefusedError
@@ -112,10 +111,6 @@ def check_tenants(settings: Settings) -> Iterator[Finding]:
             problem = inspection.to_refusal(name).problems[0]
             place = "" if directory.name == name else f"in {journal}: "
             yield Finding("problem", place + problem.message, problem.hint)
-        if (copy := directory / ROLLBACK).exists():
-            yield Finding(
-                "warning", f"{journal} has its files from before a migration", f"if all is well, delete {copy}"
-            )
     if not tenants:
         yield Finding("ok", f"{settings.data} has none yet")
     elif intact:

@@ -34,10 +34,6 @@ class WebhookStore(Protocol):
         """Apply a change atomically, and return when it is durable."""
         ...
 
-    def check_format(self, webhook: Webhook) -> None:
-        """Refuse a new webhook unless all who may get the tenant can read its format."""
-        ...
-
 
 class WebhookFiles:
     """A `WebhookStore` with a file in the directory of each tenant. Only the tenant's process writes it."""
@@ -72,9 +68,6 @@ class WebhookFiles:
                 file.write(encode_webhooks(webhooks))
             if self._names is not None:
                 self._names.add(tenant.name)
-
-    def check_format(self, webhook: Webhook) -> None:
-        """All processes of a server have the same release, so any format is fine."""
 
 
 def _read_file(directory: Path) -> bytes | None:

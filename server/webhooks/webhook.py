@@ -5,7 +5,7 @@ that was restored or imported elsewhere would send to the receivers of the origi
 """
 
 from collections.abc import Mapping
-from dataclasses import asdict, dataclass
+from dataclasses import dataclass
 from typing import Any
 
 import orjson
@@ -15,7 +15,7 @@ from engine.runtime.refusals import RefusedError
 from memql.errors import unavailable
 
 FORMAT = 2
-"""The newest format. 2 has added `types`, and is written only if a webhook has some."""
+"""Format 1 has no `types`."""
 
 Offset = tuple[int, int]
 """The position of a record, and the index of a change in it."""
@@ -38,11 +38,6 @@ class Webhook:
     """Names of the tenant's types."""
 
     @property
-    def format(self) -> int:
-        """The oldest format that can hold it. A release that ignored `types` would send all changes."""
-        return 2 if self.types else 1
-
-    @property
     def position(self) -> int:
         """The position of the last record that was delivered completely."""
         position, index = self.offset
@@ -50,15 +45,7 @@ class Webhook:
 
 
 def encode_webhooks(webhooks: Mapping[str, Webhook]) -> bytes:
-    format_ = max((webhook.format for webhook in webhooks.values()), default=1)
-    return orjson.dumps({"format": format_, "webhooks": list(map(encode_webhook, webhooks.values()))})
-
-
-def encode_webhook(webhook: Webhook) -> dict[str, Any]:
-    fields = asdict(webhook)
-    if webhook.format == 1:  # Its readers refuse a field that they don't know.
-        del fields["types"]
-    return fields
+    return orjson.dumps({"format": FORMAT, "webhooks": list(webhooks.values())})
 
 
 def decode_webhook(fields: Mapping[str, Any]) -> Webhook:

@@ -5,6 +5,9 @@ Its new records are those of nodes with the label `Bulk`. The present release ca
 
 from dataclasses import replace
 
+import orjson
+
+from engine.database.write import commit_group
 from engine.model import record_format
 from server.cluster import tenants, versions
 from server.routing import peers
@@ -14,16 +17,19 @@ LABEL = "Bulk"
 
 def add_formats() -> None:
     records = record_format.RECORD_VERSION + 1
-    find_present_version = record_format._required_version
 
-    def find_version(events):
-        is_new = any(LABEL in getattr(event, "labels", ()) for event in events)
-        return records if is_new else find_present_version(events)
+    def encode_record(record, previous, entropy):
+        stored = record_format.encode_record(record, previous, entropy)
+        if not any(LABEL in event.labels for event in record.item_events):
+            return stored
 
-    record_format._required_version = find_version
+        header = orjson.dumps(orjson.loads(stored.header) | {"v": records})
+        return replace(stored, header=header, hash=record_format.chain_hash(previous, header))
+
+    commit_group.encode_record = encode_record
     record_format.UPGRADES[records - 1] = lambda header: header
     record_format.decode_record.__defaults__ = record_format.UPGRADES, records
-    record_format.RECORD_VERSION = tenants.RECORD_VERSION = records
+    tenants.RECORD_VERSION = records
     peers.CALL_VERSION += 1
     present = max(versions.CLUSTER_VERSIONS)
     formats = replace(versions.CLUSTER_VERSIONS[present], records=records, calls=peers.CALL_VERSION)

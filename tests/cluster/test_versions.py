@@ -1,37 +1,27 @@
 """The version of a cluster rises only when no node that lacks it can serve, whichever step comes first."""
 
 from contextlib import closing
-from dataclasses import replace
-from types import SimpleNamespace
 
 import pytest
 
 from engine.database.backup.storage import DirectoryStorage
-from engine.model.catalog_commands import ConfigureTenant
-from engine.model.commands import Remember
-from engine.model.principal import Principal
 from engine.model.record_format import RECORD_VERSION
 from engine.runtime.clock import SystemClock
 from engine.runtime.refusals import RefusedError
-from memql.catalog.partitions import PartitionMap
-from memql.errors import Refusal
 from server.cluster.etcd import Delete, Get, Put
-from server.cluster.keys import encode_number
 from server.cluster.membership import Membership
 from server.cluster.tenants import ClusterTenants
 from server.cluster.versions import CLUSTER_VERSIONS, ClusterVersion, Formats
-from server.cluster.webhooks import ClusterWebhooks
 from server.config.cluster_settings import ClusterSettings
 from server.routing.peers import CALL_VERSION
 from server.webhooks.webhook import FORMAT as WEBHOOK_FORMAT
-from server.webhooks.webhook import Webhook
 from tests.cluster.etcd_twin import EtcdTwin
 from tests.harness.manual_node import KEYS, ManualNode
 from tests.releases.release_files import FOLDER, unpack
 
 CLOCK = SystemClock()
-OLD = {3: Formats(records=7, calls=1)}
-NEW = OLD | {4: Formats(records=8, calls=2)}
+OLD = {3: Formats(records=7, calls=1, webhooks=1)}
+NEW = OLD | {4: Formats(records=8, calls=2, webhooks=1)}
 
 
 class InterruptedEtcd(EtcdTwin):
@@ -75,7 +65,7 @@ def is_running(etcd, name):
 def test_newest_version_has_the_formats_of_this_release():
     assert CLUSTER_VERSIONS[max(CLUSTER_VERSIONS)] == Formats(RECORD_VERSION, CALL_VERSION, WEBHOOK_FORMAT)
     # A released version never changes: a new format needs a new one.
-    assert CLUSTER_VERSIONS[3] == Formats(records=9, calls=1)
+    assert CLUSTER_VERSIONS[4] == Formats(records=10, calls=1, webhooks=2)
 
 
 def test_stopped_node_counts_until_it_is_removed_and_then_stays_out(etcd):
@@ -90,23 +80,6 @@ def test_stopped_node_counts_until_it_is_removed_and_then_stays_out(etcd):
     with pytest.raises(RefusedError, match="newer version"):
         old.update()
     assert (is_running(etcd, "a"), old.owned_shards, old.status()["has_joined"]) == (False, 0, False)
-
-
-def test_webhook_with_types_waits_for_the_last_node_of_an_earlier_release(etcd):
-    old = start(etcd, "a", {3: CLUSTER_VERSIONS[3]})
-    new = start(etcd, "b", CLUSTER_VERSIONS)
-    store = ClusterWebhooks(SimpleNamespace(keys=KEYS, membership=new))
-    plain = Webhook("whk_1", "http://127.0.0.1/", (), False, "ada", 0, (0, 0))
-    typed = replace(plain, types=("Refund",))
-
-    advance(new)
-    store.check_format(plain)
-    with pytest.raises(RefusedError, match="webhooks of version 2"):
-        store.check_format(typed)
-
-    old.leave()
-    start(etcd, "a", CLUSTER_VERSIONS).version.advance()
-    store.check_format(typed)
 
 
 def test_node_can_go_back_until_the_last_one_is_upgraded(etcd):
@@ -148,24 +121,14 @@ def test_records_that_some_node_cannot_read_are_not_restored(etcd, tmp_path):
     assert (refusal.problems[0].code, node.tenants.names()) == ("CLUSTER_VERSION", [])
 
 
-@pytest.mark.parametrize("has_old_node", [False, True], ids=["new cluster", "beside 0.7.0"])
-def test_new_tenant_reads_calls_unless_a_node_could_not_read_its_records(etcd, tmp_path, has_old_node):
-    node = ManualNode("a", tmp_path, etcd, CLOCK, ClusterSettings())
-    if has_old_node:  # It is down, and may come back.
-        etcd.transact((), (Put(KEYS.reports + b"b", b"{}"), Put(KEYS.known_versions + b"b", encode_number(3))))
-    admin = Principal("admin", frozenset({"admin"}), admin=True)
+def test_node_of_the_version_before_stays_out_once_a_present_one_has_started(etcd):
+    earlier = start(etcd, "a", OLD)
+    earlier.leave()
+    ClusterVersion(etcd, KEYS).initialize()
 
-    with closing(node.registry):
-        assert node.tenants.create_partitioned("shop", PartitionMap("map", 2), CLOCK) is True
-        assert node.tenants.create("t") is True
-        tenant = node.open()
-        assert tenant.write_sync(Remember(text="Tea is hot."), admin).position == 1
-        for journal in (tenant, node.registry.acquire("shop"), node.registry.acquire("shop.1")):
-            assert journal.catalog.settings.reads_calls is not has_old_node
-
-        result = tenant.write_sync(ConfigureTenant(read_calls=True), admin)
-        codes = [problem.code for problem in result.problems] if isinstance(result, Refusal) else []
-        assert codes == (["CLUSTER_VERSION"] if has_old_node else [])
+    earlier.renew()
+    with pytest.raises(RefusedError, match="newer version"):
+        earlier.update()
 
 
 def test_new_tenant_is_restored_into_a_cluster_before_its_first_node_starts(etcd, tmp_path):

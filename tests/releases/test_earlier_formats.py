@@ -5,6 +5,8 @@ Each folder of `earlier_formats/` was written by the code that had these version
 anew: a difference means that existing tenants would change.
 """
 
+import shutil
+
 import pytest
 
 from engine.database.journal.recovery import verify_journal
@@ -28,18 +30,15 @@ async def test_tenant_in_an_earlier_format_returns_the_same_rows(folder, has_sto
             assert result == {"__typename": "MemqlResult", "rows": example["rows"]}, example["query"]
 
 
-async def test_journal_from_before_the_migration_is_kept_until_an_erasure(data, open_server):
-    unpack(FOLDER / "earlier_formats" / "record-3-journal-3" / "tenant.tar.xz", data / "tenants", lambda name: True)
-    tenant = data / "tenants" / "default"
-    journal = (tenant / "journal.db").read_bytes()
+async def test_copy_from_before_a_rebuild_is_deleted(data, open_server):
+    """No erasure would reach it."""
+    tenant = unpack(FOLDER / "earlier_formats" / "record-3-journal-3" / "tenant.tar.xz", data / "tenants") / "default"
+    (tenant / "rollback").mkdir()
+    shutil.copy(tenant / "journal.db", tenant / "rollback")
+
     async with open_server() as caller:
-        (id_,) = (await caller.do("remember", text="tea"))["ids"]
-    async with open_server() as caller:
-        await caller.ask("{ position }")
-        assert (tenant / "rollback" / "journal.db").read_bytes() == journal != (tenant / "journal.db").read_bytes()
-        assert verify_journal(tenant / "rollback").is_intact
-        await caller.do("erase", selection={"ids": [id_]})
-        assert not (tenant / "rollback").exists()
+        assert (await caller.ask("{ position }"))["position"]
+    assert list(tenant.glob("rollback*")) == []
 
 
 async def test_labels_of_record_version_6_are_read(data, open_server):

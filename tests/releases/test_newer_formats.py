@@ -12,7 +12,7 @@ from engine.database.backup.manifest import Manifest, tenant_folder
 from engine.database.backup.segments import read_segments, write_segment
 from engine.database.backup.storage import open_storage
 from engine.database.journal import recovery
-from engine.database.journal.journal import MAX_FILE_VERSION
+from engine.database.journal.journal import FILE_VERSION
 from engine.model import record_format
 from engine.runtime.clock import SystemClock
 from engine.runtime.refusals import RefusedError
@@ -45,34 +45,22 @@ def run_memql(data, *arguments):
     return CliRunner().invoke(app, [*map(str, arguments), "--data", str(data), "--set", "embedder=none"])
 
 
-@pytest.mark.parametrize(
-    ("mutation", "arguments", "version"),
-    [
-        ("remember", {"text": "tea"}, 6),
-        ("configureTenant", {"activationHalfLifeDays": 7}, 6),
-        ("configureTenant", {"pinnedLabels": []}, 7),
-        ("applyTypedefs", {"text": "type Boat @node { name: String }"}, 8),
-    ],
-)
-async def test_first_packed_row_or_newer_record_makes_the_file_newer(mutation, arguments, version, open_server, data):
+async def test_first_record_gives_an_older_file_the_present_version(open_server, data):
     assert read_version(data / JOURNAL) == 4
     async with open_server() as caller:
-        document = f"mutation ($input: {mutation[0].upper()}{mutation[1:]}Input!) {{ {mutation}(input: $input) "
-        assert (await caller.ask(document + "{ __typename } }", input=arguments))[mutation]["__typename"].endswith(
-            "Payload"
-        )
-    assert read_version(data / JOURNAL) == version
+        await caller.do("remember", text="tea")
+    assert read_version(data / JOURNAL) == FILE_VERSION
     assert recovery.inspect_journal((data / JOURNAL).parent) is True
     assert recovery.rebuild_index((data / JOURNAL).parent) is None
-    assert read_version(data / JOURNAL) == version
+    assert read_version(data / JOURNAL) == FILE_VERSION
 
 
 def raise_file_version(data):
-    execute_sql(data / JOURNAL, f"PRAGMA user_version = {MAX_FILE_VERSION + 1}")
+    execute_sql(data / JOURNAL, f"PRAGMA user_version = {FILE_VERSION + 1}")
 
 
 def rename_tables(data):
-    execute_sql(data / JOURNAL, f"ALTER TABLE meta RENAME TO facts; PRAGMA user_version = {MAX_FILE_VERSION + 1}")
+    execute_sql(data / JOURNAL, f"ALTER TABLE meta RENAME TO facts; PRAGMA user_version = {FILE_VERSION + 1}")
 
 
 def append_newer_record(data):

@@ -25,13 +25,10 @@ def test_version_1_is_read(tmp_path):
     assert secret == "whsec_ZOpHPtG7Gh4NjGL3yniCD0N5XgfjZE/Snwzz9Rwg3Nw="
 
 
-def test_version_2_is_written_only_while_a_webhook_has_types():
+def test_version_2_is_read_and_written():
     webhooks = decode_webhooks(VERSION_2)
     assert [webhook.types for webhook in webhooks.values()] == [(), ("Refund",)]
-    assert encode_webhooks(webhooks) == VERSION_2
-
-    webhooks.popitem()
-    assert encode_webhooks(webhooks) == VERSION_1
+    assert decode_webhooks(encode_webhooks(webhooks)) == webhooks
 
 
 @pytest.mark.parametrize(("content", "text"), [(b'{"format":3}', "newer version"), (VERSION_1[:50], "damaged")])

@@ -8,7 +8,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from engine.database.journal.item_index import ItemIndex
-from engine.database.journal.journal import REFERENCES_FILE_VERSION, JournalError
+from engine.database.journal.journal import JournalError
 from engine.database.journal.record_rows import MAX_CHAINED_FRAMES, pack_record, unpack_record
 from engine.database.journal.recovery import verify_journal
 from engine.database.journal.salvage import check_records, rebuild_journal
@@ -207,10 +207,3 @@ def test_damage_costs_only_the_frames_that_share_the_bytes(record, word, max_los
     damaged = unpack_record((*first_columns, frames.replace(word, word.upper(), 1), hash_))
     events = decode_record(mark_missing_content(damaged, drop_damaged=True)).item_events
     assert 0 < sum(event.erased for event in events) <= max_lost
-
-
-def test_file_with_references_is_refused_by_earlier_releases(directory, db):
-    db.execute("PRAGMA user_version = 10")
-    with open_tenant(directory) as tenant:
-        put(tenant, TEXTS[:1], "other")
-    assert db.execute("PRAGMA user_version").fetchone() == (REFERENCES_FILE_VERSION,)

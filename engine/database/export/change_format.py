@@ -61,8 +61,8 @@ from memql.types.values import (
 FORMAT, VERSION = "memql-export", 1
 END: Mapping[str, Any] = {"end": True}
 """The last line."""
-READS_CALLS = "readsCallsByDefault"
-"""The key in the first line that stands for the mark `reads_calls` of the first record."""
+EXPORTED_MARK = "readsCallsByDefault"
+"""The key in the first line that stands for the `MARK` of the first record."""
 IDEMPOTENCY = "idempotency"
 """The key of the line with the digests by which a repeated request is recognized."""
 
@@ -199,14 +199,12 @@ DECLARED_PROPERTIES = _list_of("a list with the name, type and description of ea
 
 @dataclass(frozen=True, slots=True)
 class Field:
-    """A field of a change. `attribute` is its name in the event. A field with the value `default` is left out.
-    One that `is_marker` follows from the others, and only makes the releases that don't know it refuse the change."""
+    """A field of a change. `attribute` is its name in the event. A field with the value `default` is left out."""
 
     attribute: str
     format: ValueFormat
     default: Any = _REQUIRED
     name: str = ""
-    is_marker: bool = False
 
     def __post_init__(self) -> None:
         first, *words = self.attribute.split("_")
@@ -276,10 +274,7 @@ CHANGES = (
         Field("name", TEXT), Field("type", INDEX_TYPE), Field("label", TEXT), Field("keys", TEXTS),
     )),
     ChangeFormat("droppedIndex", IndexDropped, (Field("name", TEXT),)),
-    ChangeFormat("declaredTypes", TypesDeclared, (
-        Field("text", TEXT, ""), Field("constraints", _TYPE_CONSTRAINTS),
-        Field("has_caller_rules", FLAG, False, is_marker=True),
-    )),
+    ChangeFormat("declaredTypes", TypesDeclared, (Field("text", TEXT, ""), Field("constraints", _TYPE_CONSTRAINTS))),
     ChangeFormat("members", MembersChanged, (Field("team", TEXT), Field("added", TEXTS), Field("removed", TEXTS))),
     ChangeFormat("catalog", CatalogSet, (Field("open", FLAG),)),
     ChangeFormat("settings", TenantConfigured, (
@@ -300,6 +295,8 @@ CHANGES = (
     )),
 )  # fmt: skip
 CHANGES_BY_NAME = {change.name: change for change in CHANGES}
+_IGNORED_FIELDS = {"declaredTypes": ("hasCallerRules",)}
+"""Fields that some exports have, and that follow from the others."""
 _CHANGES_BY_TYPE = {change.event_type: change for change in CHANGES}
 
 
@@ -319,11 +316,12 @@ def read_change(change: ChangeFormat, data: Any, find_root: RootLookup) -> dict[
     invalid field."""
     if not isinstance(data, dict):
         raise invalid_data("INVALID_TYPE", "a map is expected", change.name)
-    if unknown_name := next((name for name in data if name not in change.field_names), None):
+    known_names = (*change.field_names, *_IGNORED_FIELDS.get(change.name, ()))
+    if unknown_name := next((name for name in data if name not in known_names), None):
         hint = suggest_name(unknown_name, change.field_names)
         raise invalid_data("UNKNOWN_FIELD", "there is no such field", f"{change.name}.{unknown_name[:80]}", hint)
     attributes: dict[str, Any] = {}
-    for each in (each for each in change.fields if not each.is_marker):
+    for each in change.fields:
         place = f"{change.name}.{each.name}"
         if each.name in data:
             attributes[each.attribute] = read_value(each.format, data[each.name], find_root, place)

@@ -14,14 +14,14 @@ import numpy as np
 
 from engine.database.export.change_format import (
     END,
+    EXPORTED_MARK,
     FORMAT,
     IDEMPOTENCY,
-    READS_CALLS,
     VERSION,
     ExportedIds,
     write_event,
 )
-from engine.database.journal.catalog_loader import reads_calls_by_default
+from engine.database.journal.catalog_loader import has_mark
 from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import require_intact
 from engine.database.journal.salvage import walk_records
@@ -66,12 +66,12 @@ class Export:
     partition: Line = field(default_factory=dict)
     """If it has one journal of a partitioned tenant, the fields of the header that say which."""
     find_actor: Callable[[Record], str] = attrgetter("actor")
-    reads_calls: bool = False
-    """Whether the journal's first record has that mark. Only a complete export says it."""
+    is_marked: bool = False
+    """Whether the journal's first record has the mark. Only a complete export says it."""
 
     @property
     def header(self) -> Line:
-        mark = {READS_CALLS: True} if self.reads_calls else {}
+        mark = {EXPORTED_MARK: True} if self.is_marked else {}
         return {
             "format": FORMAT, "version": VERSION, "position": self.position, "complete": self.is_complete,
             "contents": self.contents, **self.partition, **mark,
@@ -123,7 +123,7 @@ def _select_contents(view: ReadView, *, history: bool, vectors: bool) -> Export:
 
 def export_everything(index: ItemIndex, position: int, *, vectors: bool) -> Export:
     """Return the export from which a tenant with the same history can be made."""
-    export = Export(position, True, "everything", reads_calls=reads_calls_by_default(index))
+    export = Export(position, True, "everything", is_marked=has_mark(index))
     if vectors:
         return export
     end = _find_last_change(index, position)

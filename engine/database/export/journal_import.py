@@ -14,10 +14,10 @@ from engine.database.backup.tenant_restore import RestoredJournal
 from engine.database.export.change_format import (
     CHANGES_BY_NAME,
     END,
+    EXPORTED_MARK,
     FORMAT,
     IDEMPOTENCY,
     INTEGER,
-    READS_CALLS,
     TEXT,
     TIME,
     VERSION,
@@ -81,8 +81,8 @@ def import_journal(
         message, hint = "it has only one journal of a partitioned tenant", "`memql export` writes the whole tenant"
         raise InvalidLineError(line, Problem("PARTIAL_EXPORT", message, "partition", hint))
     with closing(create_journal(directory / JOURNAL_FILE, uid := clock.entropy(16))) as db:
-        reads_calls = header.get(READS_CALLS) is True
-        writer = _JournalWriter(db, clock, lambda position: progress(position, header["position"]), reads_calls)
+        is_marked = header.get(EXPORTED_MARK) is True
+        writer = _JournalWriter(db, clock, lambda position: progress(position, header["position"]), is_marked)
         for record_lines in _group_records(remaining_lines):
             writer.add_record(record_lines)
         writer.commit()
@@ -142,11 +142,9 @@ class _JournalWriter:
     """Adds records to an empty journal. Versions get their numbers in the order of their lines, as they did when they
     were first recorded."""
 
-    def __init__(
-        self, db: sqlite3.Connection, clock: Clock, on_commit: Callable[[int], None], reads_calls: bool
-    ) -> None:
+    def __init__(self, db: sqlite3.Connection, clock: Clock, on_commit: Callable[[int], None], is_marked: bool) -> None:
         self.position = 0
-        self._reads_calls = reads_calls
+        self._is_marked = is_marked
         self.missing_content = MissingContent()
         self._db = db
         self._clock = clock
@@ -177,13 +175,12 @@ class _JournalWriter:
                     ids, key, request = _read_request(data[change])
                 elif change:
                     events.append(self._read_event(CHANGES_BY_NAME[change], data[change]))
-        is_marked = self._reads_calls and not self.position
         with _locate_problems(first_line):
-            self._append(Record(position, recorded_at, actor, command, tuple(events), ids, key, request, is_marked))
+            self._append(Record(position, recorded_at, actor, command, tuple(events), ids, key, request))
 
     def _append(self, record: Record) -> None:
         """Write the record, and check that it can be read again."""
-        stored_record = encode_record(record, self._last_hash, self._clock.entropy)
+        stored_record = encode_record(record, self._last_hash, self._clock.entropy, is_marked=self._is_marked)
         (entry,) = check_records([stored_record], self.position, self._last_hash)
         if isinstance(entry, RecordDamage):
             raise invalid_data("INVALID_RECORD", f"position {entry.position:,}: {entry.problem}", "", _REPEAT)

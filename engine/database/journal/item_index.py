@@ -35,7 +35,7 @@ from engine.database.journal.index_rows import (
     row_checksums,
     unpack_bodies,
 )
-from engine.database.journal.journal import REFERENCES_FILE_VERSION, JournalError, raise_file_version
+from engine.database.journal.journal import JournalError
 from engine.database.journal.name_index import DOMAIN_NUMBERS, delete_names, find_roots, insert_names
 from engine.database.journal.row_insertion import insert_columns
 from engine.database.journal.section_references import PACKED_START, pack_section
@@ -202,8 +202,6 @@ class ItemIndex:
             if event.kind == "Event" and memory.kind == "Memory" and memory.dense == event.dense + 1:
                 body = bodies[index]
                 packed[index] = body and pack_section(body, bodies[index + 1] or b"")
-        if packed != bodies:
-            raise_file_version(self.db, REFERENCES_FILE_VERSION)
         return packed
 
     def _unpack_row(self, dense: int) -> None:
@@ -566,6 +564,10 @@ class ItemIndex:
             "SELECT request, position FROM keys WHERE key = ?", (key,)
         ).fetchone()
         return row
+
+    def list_copy_positions(self) -> list[int]:
+        """Return the positions of a partition's copies. Theirs are the only keys without a request."""
+        return [position for (position,) in self.db.execute("SELECT position FROM keys WHERE request = x''")]
 
     def find_version(self, id_: str, version: int) -> int:
         """Return the dense id of a version of an item, or the row of that of a relation; 0 if there is none."""

@@ -17,34 +17,18 @@ from engine.database.journal.commit_witness import CommitWitness
 from engine.database.journal.page_scrubber import PageScrubber
 from engine.database.journal.record_rows import (
     RECORD_COLUMNS,
-    RecordRow,
-    has_references,
-    is_packed,
     pack_record,
     unpack_record,
 )
-from engine.model.record_format import GENESIS, PREFIX_BYTES, RecordDamage, StoredRecord, weigh_record
+from engine.model.record_format import GENESIS, RecordDamage, StoredRecord, weigh_record
 from engine.runtime.durable_files import sync_file, sync_handle
 
 T = TypeVar("T")
-SCHEMA_VERSION = 4
-"""Version of the file's schema. A file of an older version is rebuilt from its records when it is opened."""
-PACKED_FILE_VERSION = 6
-"""The same schema, once it holds a packed row or a record of version 5; files of version 5 have only the latter. An
-older release reads only the last records when it opens a journal, so the file itself has to say that it is newer."""
-MAX_FILE_VERSION = 11
-"""That schema and `relation_blocks`, once it holds a record of version 10. Versions 6 to 9 need 7 to 10."""
-REFERENCES_FILE_VERSION = 11
-"""The version of a file in which the contents of sections refer to each other, and added vectors are packed."""
-_FILE_VERSIONS = {
-    b'{"v":5,': PACKED_FILE_VERSION,
-    b'{"v":6,': 7,
-    b'{"v":7,': 8,
-    b'{"v":8,': 9,
-    b'{"v":9,': 10,
-    b'{"v":10': MAX_FILE_VERSION,
-}
-"""The version that a file needs for a header with this start."""
+FILE_VERSION = 11
+"""Version of the file. One of an older version gets it with its next record: opening a journal reads only the last
+records, so the file itself has to tell a release that it can't read all of them."""
+OLDEST_SCHEMA_VERSION = 4
+"""Files before this version have other tables, and are rebuilt from their records when they are opened."""
 APPLICATION_ID = 0x4D656D51
 _CREATE = """
 CREATE TABLE meta (name TEXT PRIMARY KEY, value BLOB NOT NULL) WITHOUT ROWID;
@@ -222,10 +206,9 @@ class Journal:
 
     def replace_frames(self, stored_record: StoredRecord) -> None:
         """Replace the frames of a record after an erasure. Header and hash stay the same."""
-        row = pack_record(stored_record, packs_added_vectors=_read_file_version(self.db) >= REFERENCES_FILE_VERSION)
-        position, _, header, frames, _ = row
+        position, _, header, frames, _ = pack_record(stored_record)
         self.db.execute("UPDATE records SET header = ?, frames = ? WHERE position = ?", (header, frames, position))
-        raise_file_version(self.db, _find_file_version(row))
+        _raise_file_version(self.db)
 
     def truncate_wal(self) -> bool:
         """Checkpoint SQLite's write-ahead log and truncate it, so that erased content remains in neither file. Return
@@ -331,28 +314,14 @@ def require_intact[T](entry: T | RecordDamage) -> T:
 
 def insert_records(db: sqlite3.Connection, records: Sequence[StoredRecord]) -> None:
     """Insert records into the open transaction."""
-    packs_added_vectors = _read_file_version(db) >= REFERENCES_FILE_VERSION
-    rows = [pack_record(record, packs_added_vectors=packs_added_vectors) for record in records]
-    db.executemany("INSERT INTO records VALUES (?, ?, ?, ?, ?)", rows)
-    raise_file_version(db, max(map(_find_file_version, rows), default=0))
+    db.executemany("INSERT INTO records VALUES (?, ?, ?, ?, ?)", map(pack_record, records))
+    _raise_file_version(db)
 
 
-def _find_file_version(row: RecordRow) -> int:
-    """Return the version that a file with this row needs; 0 for any."""
-    _, _, header, frames, _ = row
-    version = _FILE_VERSIONS.get(header[:PREFIX_BYTES], PACKED_FILE_VERSION if is_packed(header) else 0)
-    return max(version, REFERENCES_FILE_VERSION) if has_references(frames) else version
-
-
-def raise_file_version(db: sqlite3.Connection, version: int) -> None:
-    """Give the file at least this version, in the open transaction."""
-    if version and _read_file_version(db) < version:
-        db.execute(f"PRAGMA user_version = {version}")
-
-
-def _read_file_version(db: sqlite3.Connection) -> int:
-    version: int = db.execute("PRAGMA user_version").fetchone()[0]
-    return version
+def _raise_file_version(db: sqlite3.Connection) -> None:
+    (version,) = db.execute("PRAGMA user_version").fetchone()
+    if version < FILE_VERSION:
+        db.execute(f"PRAGMA user_version = {FILE_VERSION}")
 
 
 _PRAGMAS = (
@@ -405,7 +374,7 @@ def _encode_empty_journal() -> bytes:
         db.executescript(_CREATE)
         db.execute("INSERT INTO meta VALUES ('uid', ?)", (_TEMPLATE_UID,))
         db.execute(f"PRAGMA application_id = {APPLICATION_ID}")
-        db.execute(f"PRAGMA user_version = {SCHEMA_VERSION}")
+        db.execute(f"PRAGMA user_version = {FILE_VERSION}")
         db.commit()
         content = db.serialize()
         return content[:18] + _WAL_VERSIONS + content[20:]

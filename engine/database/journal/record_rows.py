@@ -17,8 +17,14 @@ import numpy as np
 import orjson
 
 from engine.database.journal.section_references import PACKED_START, SECTION_MARK, pack_section, unpack_section
-from engine.model.record_format import ERASED_LENGTH, SALT_BYTES, StoredRecord, content_json, may_have_vectors
-from engine.model.relation_runs import RUN_TAG
+from engine.model.record_format import (
+    ERASED_LENGTH,
+    RUN_STRUCTURE,
+    SALT_BYTES,
+    StoredRecord,
+    content_json,
+    may_have_vectors,
+)
 from engine.model.rounded_vectors import pack_vectors, packed_type, unpack_vectors
 
 type RecordRow = tuple[int, int, bytes, bytes, bytes]
@@ -42,23 +48,21 @@ _DICTIONARY = (
 _WINDOW_BITS, _MEMORY_LEVEL, _LEVEL = -12, 4, 6
 """Raw deflate with a small window: events resemble those just before them, and a larger one takes long to set up."""
 _LARGE_HEADER_BYTES = 65_536
-"""The events of a larger header are so alike that the fastest level compresses them almost as well."""
-_RUN = f'"t":"{RUN_TAG}"'.encode()
-"""Nor does a slower level find much in the numbers of a run of relations."""
+"""The events of a larger header are so alike that the fastest level compresses them almost as well. Nor does a
+slower level find much in the numbers of a run of relations."""
 _HAS_PACKED_VECTORS = 1 << 31
 """A flag in the length of a frame. Its JSON is then followed by the width of its vectors, and these packed."""
 MAX_CHAINED_FRAMES = 32
 """After so many frames that each refer to the one before, one is whole. Damage to one can't cost more of them."""
 
 
-def pack_record(record: StoredRecord, *, packs_added_vectors: bool = False) -> RecordRow:
-    """Return the row for a record. One that adds vectors to earlier items has a searched header. Its frames are packed
-    only with `packs_added_vectors`, since files before version 11 can't have that."""
+def pack_record(record: StoredRecord) -> RecordRow:
+    """Return the row for a record. One that adds vectors to earlier items has a searched header, and packed frames."""
     header = _pack_header(record.header)
     frames = record.frames
     if is_packed(header):
         frames = _pack_sections(_pack_frames(frames))
-    elif packs_added_vectors and _ADDED_VECTOR in header:
+    elif _ADDED_VECTOR in header:
         frames = _pack_frames(frames)
     return record.position, record.recorded_at, header, frames, record.hash
 
@@ -67,7 +71,7 @@ def unpack_record(row: Sequence[Any]) -> StoredRecord:
     """Return the record in a row with `RECORD_COLUMNS`, packed or not. Its values have any type if it is damaged."""
     position, recorded_at, header, frames, hash_ = row
     if isinstance(header, bytes) and is_packed(header):
-        header = _unpack_header(header)
+        header = unpack_header(header)
         frames = _convert_frames(_unpack_sections(frames), _unpack_content) if isinstance(frames, bytes) else frames
     elif isinstance(header, bytes) and isinstance(frames, bytes) and _ADDED_VECTOR in header:
         frames = _convert_frames(frames, _unpack_content)
@@ -79,11 +83,6 @@ def is_packed(header: bytes) -> bool:
     return 0 in header
 
 
-def has_references(frames: bytes) -> bool:
-    """Return whether the frames of a row refer to each other."""
-    return PACKED_START in frames
-
-
 def _pack_header(header: bytes) -> bytes:
     start, end = header.find(_FIRST_COMPRESSED_FIELD), header.rfind(_DIGESTS)
     if not 0 < start < end or any(event in header for event in _SEARCHED_EVENTS):
@@ -91,13 +90,14 @@ def _pack_header(header: bytes) -> bytes:
     hexadecimal = header[end + len(_DIGESTS) : -len(_END)]
     if not header.endswith(_END) or len(hexadecimal) % 2 or hexadecimal.translate(None, b"0123456789abcdef"):
         return header
-    level = _LEVEL if end < _LARGE_HEADER_BYTES and _RUN not in header else zlib.Z_BEST_SPEED
+    level = _LEVEL if end < _LARGE_HEADER_BYTES and RUN_STRUCTURE not in header else zlib.Z_BEST_SPEED
     compressor = zlib.compressobj(level, wbits=_WINDOW_BITS, memLevel=_MEMORY_LEVEL, zdict=_DICTIONARY)
     fields = compressor.compress(header[start:end]) + compressor.flush()
     return b"".join((header[:start], b"\0", fields, unhexlify(hexadecimal)))
 
 
-def _unpack_header(packed: bytes) -> bytes:
+def unpack_header(packed: bytes) -> bytes:
+    """Return the header of a row for which `is_packed` holds."""
     first_fields, _, rest = packed.partition(b"\0")
     decompressor = zlib.decompressobj(_WINDOW_BITS, _DICTIONARY)
     try:
@@ -170,7 +170,7 @@ def _unpack_sections(frames: bytes) -> bytes:
         source = unpack_section(text, source)
         return flag, _replace_json(content, source)
 
-    return _convert_frames(frames, unpack_content) if has_references(frames) else frames
+    return _convert_frames(frames, unpack_content) if PACKED_START in frames else frames
 
 
 def _replace_json(content: bytes, text: bytes) -> bytes:

@@ -18,9 +18,9 @@ from engine.database.journal import commit_witness
 from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import (
     APPLICATION_ID,
+    FILE_VERSION,
     JOURNAL_READ_ERRORS,
-    MAX_FILE_VERSION,
-    SCHEMA_VERSION,
+    OLDEST_SCHEMA_VERSION,
     AppendOutcome,
     Journal,
     JournalError,
@@ -29,7 +29,7 @@ from engine.database.journal.journal import (
     read_last_record,
     write_empty_journal,
 )
-from engine.database.journal.rollback import discard_erased_rollback_copy, keep_rollback_copy
+from engine.database.journal.record_rows import is_packed, unpack_header
 from engine.database.journal.salvage import (
     JOURNAL_FILE,
     REPAIR_MARKER,
@@ -47,12 +47,10 @@ from engine.database.journal.store_seal import read_seal
 from engine.model.events import Event, LossAccepted
 from engine.model.record_format import (
     GENESIS,
-    PREFIX_BYTES,
-    RUN_SAVING,
-    RUNS_PREFIXES,
     Record,
     RecordDamage,
     encode_record,
+    weigh_header,
 )
 from engine.runtime.clock import Clock
 from engine.runtime.durable_files import create_directory, sync_directory, sync_file
@@ -118,11 +116,9 @@ def open_journal(directory: Path, clock: Clock, uid: bytes | None = None) -> tup
             path.unlink(missing_ok=True)
             write_empty_journal(path, uid or clock.entropy(16))
         elif not index_state:
-            if _read_schema_version(path) < SCHEMA_VERSION:
-                keep_rollback_copy(directory)
             rebuild_journal(directory, accept_loss=False)
         journal, index = _open_files(directory)
-        discard_erased_rollback_copy(directory, journal)
+        _delete_rollback_copies(directory)
         return journal, index
     except JOURNAL_READ_ERRORS as error:
         expected_position = _read_expected_position(directory)[0]
@@ -131,9 +127,12 @@ def open_journal(directory: Path, clock: Clock, uid: bytes | None = None) -> tup
         return JournalDamage("JOURNAL_UNREADABLE", "the journal file is damaged", 0, expected_position)
 
 
-def _read_schema_version(path: Path) -> int:
-    with closing(connect_read_only(path)) as db:
-        return int(db.execute("PRAGMA user_version").fetchone()[0])
+def _delete_rollback_copies(directory: Path) -> None:
+    """Delete the copies that were made of a journal before its tables were rebuilt. No erasure reaches them."""
+    for copy in (directory / "rollback", directory / "rollback.new"):
+        if copy.exists():
+            shutil.rmtree(copy)
+            sync_directory(directory)
 
 
 def rebuild_index(directory: Path) -> JournalDamage | None:
@@ -189,8 +188,8 @@ def inspect_journal(directory: Path) -> JournalDamage | bool | None:
         # This comes first: a newer file may have other tables, and must not be taken for an empty one.
         (application,) = db.execute("PRAGMA application_id").fetchone()
         (schema_version,) = db.execute("PRAGMA user_version").fetchone()
-        if application == APPLICATION_ID and schema_version > MAX_FILE_VERSION:
-            details = f"journal.db has format {schema_version}; this MemQL reads up to {MAX_FILE_VERSION}"
+        if application == APPLICATION_ID and schema_version > FILE_VERSION:
+            details = f"journal.db has format {schema_version}; this MemQL reads up to {FILE_VERSION}"
             return _describe_newer_journal(details, expected_position)
         if not db.execute("SELECT 1 FROM sqlite_schema WHERE name = 'meta'").fetchone():
             if expected_position:
@@ -221,7 +220,7 @@ def inspect_journal(directory: Path) -> JournalDamage | bool | None:
         is_index_valid = _check_last_records(db, position, expected_position)
         if isinstance(is_index_valid, JournalDamage):
             return is_index_valid
-        return is_index_valid and schema_version >= SCHEMA_VERSION and not (directory / REPAIR_MARKER).exists()
+        return is_index_valid and schema_version >= OLDEST_SCHEMA_VERSION and not (directory / REPAIR_MARKER).exists()
 
 
 def _has_sqlite_header(path: Path) -> bool:
@@ -250,15 +249,14 @@ def _contains_commit(db: sqlite3.Connection, witness: commit_witness.WitnessStat
 
 def _find_tail(db: sqlite3.Connection) -> int:
     """Return the position of the first record that is checked on opening."""
-    prefixes = ", ".join("?" * len(RUNS_PREFIXES))
-    factor = f"CASE WHEN substr(header, 1, {PREFIX_BYTES}) IN ({prefixes}) THEN {RUN_SAVING} ELSE 1 END"
-    query = f"SELECT position, length(header) * {factor} + length(frames) FROM records ORDER BY position DESC LIMIT ?"
     first = 1
     total_bytes = 0
-    rows = db.execute(query, (*RUNS_PREFIXES, TAIL_RECORDS))
-    for position, size in rows:
+    query = "SELECT position, header, length(frames) FROM records ORDER BY position DESC LIMIT ?"
+    rows = db.execute(query, (TAIL_RECORDS,))
+    for position, header, frame_bytes in rows:
         first = position
-        total_bytes += size or 0  # A damaged row may have nulls.
+        if isinstance(header, bytes) and frame_bytes is not None:  # A damaged row has values of any type.
+            total_bytes += weigh_header(unpack_header(header) if is_packed(header) else header) + frame_bytes
         if total_bytes >= TAIL_BYTES:
             break
     rows.close()
@@ -345,8 +343,8 @@ def _verify_records(directory: Path, progress: ProgressCallback) -> Verification
 
 
 def find_newer_format(directory: Path) -> JournalDamage | None:
-    """Return the reason if a newer release wrote the journal or one of its records. This reads all of them: each has
-    the lowest version that its events need, so older versions may follow a newer one."""
+    """Return the reason if a newer release wrote the journal or one of its records. This reads all of them, since
+    older versions may follow a newer one."""
     try:
         damage = verify_journal(directory).journal_damage
     except JOURNAL_READ_ERRORS:  # Such a file is damaged, and may be recovered.

@@ -45,7 +45,7 @@ from engine.model.events import (
     VersionsErased,
 )
 from engine.model.partitions import SPLIT_COMMAND
-from engine.model.record_format import RECORD_VERSION, Record, decode_record
+from engine.model.record_format import Record, decode_record
 from engine.model.state import NEVER
 from memql.types.plain_nodes import PLAIN_KIND
 
@@ -56,8 +56,6 @@ Action = Literal[
 
 _RECORDS_PER_CHECK = 20_000
 """Records searched between two checks of the deadline."""
-_COPY_VERSION = 8
-"""The first version of records that can be copies."""
 _SPLIT_HEADER = f'"command":"{SPLIT_COMMAND}'.encode()
 """What the records of a first and of a further split have in their headers."""
 
@@ -146,9 +144,7 @@ def remove_copied_records(view: ReadView, positions: Numbers) -> Numbers:
     rows = np.arange(adjacency.count)
     versions = view.scope.accessible_mask & are_private(columns, np.arange(view.scope.count))
     own = _change_positions(view, versions, _visible_rows(view, rows) & are_private_relations(columns, adjacency, rows))
-    # The events in a header are compressed. But a record with such a version is a copy, or has own changes.
-    formats = (b'{"v":%d,' % version for version in range(_COPY_VERSION, RECORD_VERSION + 1))
-    copies = np.concatenate([_filter_by_header(view, positions, each) for each in formats])
+    copies = np.array(view.index.list_copy_positions(), np.int64)
     return np.setdiff1d(positions, np.setdiff1d(copies, np.union1d(own, _erasure_positions(view, versions))))
 
 

@@ -47,8 +47,6 @@ from engine.model.home_records import CopyRecord
 from engine.model.item_names import NameQuery
 from engine.model.principal import Principal
 from engine.model.record_format import (
-    CALLS_VERSION,
-    SEED_VERSION,
     Receipt,
     Record,
     StoredRecord,
@@ -353,7 +351,6 @@ class CommitGroup:
         if previous is not None:
             return create_receipt(previous, repeated=True, skipped_events=find_skipped_events(self, request))
         key, digest = (b"", b"") if request.key is None else digest_request(request)
-        request = self._fit_to_log(request)
         if prepared:
             decision = prepared.confirm(self, self._find_writes_after(prepared.reads.position))
             decision = self._check_constraints(self._resolve_principal(request), decision)
@@ -371,12 +368,6 @@ class CommitGroup:
             if original.key and not self.index.find_request(original.key):  # A user's retry comes here first.
                 key, digest = original.key, original.request
         record = Record(self.position + 1, recorded_at, actor, name, decision.events, decision.ids, key, digest)
-        if record.position == 1:
-            # While a cluster has nodes of 0.7.0, a new tenant is like those that they begin.
-            refusal = self.log.check_version(CALLS_VERSION)
-            if refusal and refusal.problems[0].code != "CLUSTER_VERSION":
-                return refusal
-            record = replace(record, reads_calls=refusal is None)
         stored_record = encode_record(
             record, self.batch[-1].hash if self.batch else self.journal.last_hash, self._take_entropy
         )
@@ -410,13 +401,6 @@ class CommitGroup:
         recent = self.find_recent_records(position - 1)
         return recent[0] if recent else self.record(position)
 
-    def _fit_to_log(self, request: CommandRequest) -> CommandRequest:
-        """Leave out the seed of a statement while some node of a cluster can't read it. The write doesn't need it."""
-        command = request.command
-        if not isinstance(command, Curate) or not command.now or not self.log.check_version(SEED_VERSION):
-            return request
-        return replace(request, command=command.model_copy(update={"now": 0, "seed": ""}))
-
     def find_previous(self, request: CommandRequest) -> Record | Refusal | None:
         """Return the record of the same request, if it was already made with the same idempotency key."""
         if request.key is None:
@@ -444,8 +428,6 @@ class CommitGroup:
             self.next_dense = record.item_events[-1].dense + 1
         if record.relation_events:
             self.next_row = record.relation_events[-1].row + 1
-        if record.position == 1:
-            self.catalog = self.catalog.with_calls_by_default(record.reads_calls)
         for event in record.other_events:
             self.catalog = apply_declaration(self.catalog, event)
         self.recorded_at = record.recorded_at + 1

@@ -16,7 +16,7 @@ from functools import reduce
 import numpy as np
 import structlog
 
-from engine.database.journal.catalog_loader import load_catalog, reads_calls_by_default
+from engine.database.journal.catalog_loader import create_first_catalog, load_catalog
 from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import (
     JOURNAL_READ_ERRORS,
@@ -429,7 +429,7 @@ class Committer:
             add_records()
             self._index.clear_name_cache()
             if not self._columns.position:
-                self.catalog = self.catalog.with_calls_by_default(reads_calls_by_default(self._index))
+                self.catalog = create_first_catalog(self._index)
             while stored_records := self._journal.read_records(self._columns.position, _FOLLOWED_RECORDS):
                 for stored_record in stored_records:
                     record = require_intact(decode_record(stored_record))

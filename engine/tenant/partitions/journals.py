@@ -64,18 +64,15 @@ def create_uid(partitions: PartitionMap, partition: Partition, clock: Clock) -> 
     return number.to_bytes(4, "big") + clock.entropy(12)
 
 
-def create_journal(
-    directory: Path, partitions: PartitionMap, partition: Partition, clock: Clock, *, reads_calls: bool = True
-) -> None:
-    """Create one journal of a new partitioned tenant. `reads_calls` is the mark of its first record. Raise
-    `JournalError` or `OSError` if the disk fails."""
+def create_journal(directory: Path, partitions: PartitionMap, partition: Partition, clock: Clock) -> None:
+    """Create one journal of a new partitioned tenant. Raise `JournalError` or `OSError` if the disk fails."""
     create_directory(directory)
     opened_journal = open_journal(directory, clock, create_uid(partitions, partition, clock))
     if isinstance(opened_journal, JournalDamage):
         raise JournalError(str(opened_journal))
     events: list[Event] = [declare_partition(partitions, partition)]
     events += () if partition == HOME else [RecordCopied(1)]
-    record = Record(1, clock.now(), COPIER.id, "PartitionTenant", tuple(events), reads_calls=reads_calls)
+    record = Record(1, clock.now(), COPIER.id, "PartitionTenant", tuple(events))
     with closing(opened_journal[0]) as journal:
         follow_log(journal, [encode_record(record, GENESIS, clock.entropy)])
 

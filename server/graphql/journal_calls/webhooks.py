@@ -7,7 +7,7 @@ Calls have a webhook in the format in which it is stored.
 import asyncio
 from collections.abc import Mapping
 from contextlib import suppress
-from dataclasses import replace
+from dataclasses import asdict, replace
 from functools import partial
 from typing import Any
 
@@ -20,7 +20,7 @@ from server.graphql.journal_calls.calls import JournalCalls, gather
 from server.graphql.journal_calls.change_cursors import find_starts
 from server.routing.peers import Handler
 from server.webhooks.dispatcher import DeliveryStatus, WebhookDispatcher
-from server.webhooks.webhook import Webhook, decode_webhook, encode_webhook
+from server.webhooks.webhook import Webhook, decode_webhook
 
 WebhookCopies = dict[Partition, tuple[Webhook, DeliveryStatus]]
 
@@ -41,8 +41,8 @@ async def add_copies(calls: JournalCalls, webhook: Webhook, after: str | None) -
     copies = {each: replace(webhook, offset=(*unwrap(parse_offset(starts[each])),)) for each in starts}
     calls.context.note_effects()
     try:
-        secret = await calls.call(HOME, "add_webhook", encode_webhook(copies[HOME]))
-        await gather(lambda each: calls.call(each, "add_webhook", encode_webhook(copies[each])), calls.journals[1:])
+        secret = await calls.call(HOME, "add_webhook", asdict(copies[HOME]))
+        await gather(lambda each: calls.call(each, "add_webhook", asdict(copies[each])), calls.journals[1:])
     except RefusedError:
         with suppress(RefusedError):  # Then `webhooks` shows it as incomplete.
             await remove_copies(calls, webhook.id)
@@ -67,7 +67,7 @@ def create_handlers(dispatcher: WebhookDispatcher) -> dict[str, Handler]:
 async def _list_here(dispatcher: WebhookDispatcher, tenant: Tenant, _: None) -> Any:
     webhooks = await asyncio.to_thread(dispatcher.outbox.store.read, tenant)
     statuses = {id_: dispatcher.find_status(tenant.name, id_) for id_ in webhooks}
-    return [[encode_webhook(webhooks[id_]), status.failures, status.problem] for id_, status in statuses.items()]
+    return [[asdict(webhooks[id_]), status.failures, status.problem] for id_, status in statuses.items()]
 
 
 async def _add_here(dispatcher: WebhookDispatcher, tenant: Tenant, fields: Mapping[str, Any]) -> Any:

@@ -49,9 +49,7 @@ class ConsolidatePayload:
     facts: list[MissingFact] = field("The facts that were recorded or, with `dryRun`, would be.")
     model_calls: int = field("How often a language model was called for these events, also shortly before.")
     claim_count: int = field("Number of the claims for types with `@extract` that were recorded.")
-    tool_call_count: int | None = field(
-        "Number of the calls of tools that were recorded, or got their result. Null only from a node of 0.7.0."
-    )
+    tool_call_count: int = field("Number of the calls of tools that were recorded, or got their result.")
     rejected_facts: list[RejectedFacts] = field("The facts and claims in these events that were left out, by reason.")
 
 

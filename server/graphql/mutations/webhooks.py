@@ -75,12 +75,10 @@ async def _create_webhook(info: ResolverInfo, input_: CreateWebhookInput) -> Any
             return _suggest_types(catalog, kinds) or refusal
         TypeSelection(catalog, types)  # It refuses an unknown name.
 
-        webhook = stored.Webhook(
+        return stored.Webhook(
             f"whk_{create_ulid(tenant.clock)}", input_.url, kinds, input_.include_texts, context.principal.id,
             tenant.clock.now(), (0, 0), types=types,
         )  # fmt: skip
-        get_dispatcher(context).outbox.store.check_format(webhook)
-        return webhook
 
     def work(tenant: Tenant) -> CreateWebhookPayload | Refusal:
         webhook, start = unwrap(prepare(tenant)), unwrap(_find_start(tenant, input_.after))

@@ -95,11 +95,8 @@ class TenantSettings:
     )
     pinned_labels: list[str] = field("Labels of the facts and statements that are in every prompt.")
     withheld_labels: list[str] = field("Labels of what never reaches a prompt, such as `health` or `@money`.")
-    read_calls: bool = field(
-        "Whether calls of tools become items, and may reach prompts. Until an administrator decides, it is true, "
-        "except in a tenant from a release before 0.8.0."
-    )
-    is_read_calls_set: bool = field("Whether an administrator has decided on `readCalls`.")
+    read_calls: bool = field("Whether calls of tools become items, and may reach prompts. It is true until it is set.")
+    is_read_calls_set: bool = field("Whether `readCalls` has been set, by an administrator or by a migration.")
     unread_tools: list[str] = field("Names of the tools whose calls are left out.")
 
 

@@ -4,7 +4,7 @@ import pytest
 
 from engine.database.query.writes.statement import RESULT_LOST
 from engine.model.commands import EraseItem
-from engine.model.record_format import read_record_version
+from engine.model.events import StatementExecuted
 from memql.errors import unavailable
 from tests.harness.worlds.harbour import harbour
 
@@ -13,8 +13,9 @@ __all__ = ["harbour"]
 BOOK = "CREATE (b:Booking {code: randomUUID(), at: datetime(), luck: rand()})"
 
 
-def find_version(harbour, result):
-    return read_record_version(harbour.tenant.journal.read_records(result.position - 1, 1)[0])
+def has_seed(harbour, result):
+    events = harbour.tenant.record(result.position).events
+    return any(isinstance(event, StatementExecuted) and event.seed for event in events)
 
 
 @pytest.mark.parametrize("statement", [
@@ -54,11 +55,11 @@ def test_request_that_has_overtaken_itself_is_not_refused(harbour, monkeypatch, 
     assert harbour.run(sell, key="k").rows == [(0,)]
 
 
-def test_only_a_result_that_may_vary_needs_the_new_format(harbour):
-    assert find_version(harbour, harbour.run(f"{BOOK} RETURN b.code", key="a")) == 10
-    assert find_version(harbour, harbour.run(f"{BOOK} RETURN b.code")) == 5
-    assert find_version(harbour, harbour.run(BOOK, key="b")) == 5
-    assert find_version(harbour, harbour.run("CREATE (b:Booking {on: date('2031-02-03')}) RETURN b.on", key="c")) == 5
+def test_only_a_result_that_may_vary_stores_its_seed(harbour):
+    assert has_seed(harbour, harbour.run(f"{BOOK} RETURN b.code", key="a"))
+    assert not has_seed(harbour, harbour.run(f"{BOOK} RETURN b.code"))
+    assert not has_seed(harbour, harbour.run(BOOK, key="b"))
+    assert not has_seed(harbour, harbour.run("CREATE (b:Booking {on: date('2031-02-03')}) RETURN b.on", key="c"))
 
 
 def test_erasure_removes_the_seed(harbour):

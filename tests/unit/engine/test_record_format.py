@@ -8,7 +8,6 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from engine.model.erased_content import ErasedContent, erase_frames
-from engine.model.events import TypesDeclared
 from engine.model.record_format import (
     GENESIS,
     RECORD_VERSION,
@@ -18,9 +17,7 @@ from engine.model.record_format import (
     decode_record,
     encode_record,
     mark_missing_content,
-    read_record_version,
 )
-from memql.catalog.type_constraints import NodeConstraint, TypeConstraints
 from tests.harness.worlds.generated_records import RECORDS, encode_events, fixed_entropy, memory_event
 
 
@@ -69,17 +66,9 @@ def test_older_record_is_upgraded_when_it_is_read() -> None:
     def upgrade(header: dict[str, object]) -> dict[str, object]:
         return header | {"actor": f"renamed {header['actor']}"}
 
-    record = decode_record(stored_record, {1: upgrade}, 2)
+    record = decode_record(stored_record, {RECORD_VERSION: upgrade}, RECORD_VERSION + 1)
     assert isinstance(record, Record)
     assert record.actor == "renamed usr_me"
-
-
-def test_rules_for_callers_keep_earlier_releases_out() -> None:
-    def find_version(node: NodeConstraint) -> int:
-        return read_record_version(encode_events(TypesDeclared("", TypeConstraints(nodes=(node,)))))
-
-    profile = NodeConstraint("Profile", "user", ())
-    assert (find_version(profile), find_version(replace(profile, is_user=True))) == (7, 10)
 
 
 def test_damage_names_the_version_of_a_newer_record() -> None:

@@ -64,10 +64,10 @@ def test_vectors_are_the_same_after_packing(record):
     assert unpack_record(pack_record(record)) == record
 
 
-def test_added_vectors_are_packed_only_on_request_and_their_header_stays_searchable():
+def test_added_vectors_are_packed_and_their_header_stays_searchable():
     record = encode_events(VectorRecorded(1, 1, 0, Vector("m", ROUNDED[:1].tobytes(), ())), StateFolded({}, {}))
-    row = pack_record(record, packs_added_vectors=True)
-    assert (row[2], unpack_record(row), pack_record(record)[3]) == (record.header, record, record.frames)
+    row = pack_record(record)
+    assert (row[2], unpack_record(row)) == (record.header, record)
     assert len(row[3]) < 0.4 * len(record.frames)
 
 

@@ -213,7 +213,7 @@ def _build_command(statement: WriteStatement, draft: Draft, key: str | None = No
         "new_ids": draft.new_ids,
         "bulk": draft.bulk,
     }
-    # Earlier releases can't read a record with these, so only one that needs them gets them.
+    # They take space in the record, so only one that needs them gets them.
     if key is not None and draft.random and statement.may_vary(draft):
         fields |= {"now": draft.now, "seed": draft.random.require_seed().hex()}
     return statement.request.model_copy(update=fields)

@@ -47,6 +47,7 @@ from memql.catalog.kinds import (
     Kind,
     RelationKind,
 )
+from memql.catalog.partitions import HOME
 from memql.catalog.predicates import FACT_CATEGORIES, PREDICATES
 from memql.catalog.tenant_settings import MAX_DAYS, MAX_TOOL_CHARACTERS, MAX_UNREAD_TOOLS, TenantSettings
 from memql.errors import conflict, forbidden, invalid, not_found, suggest_name
@@ -187,6 +188,12 @@ def configure_tenant(view: DecisionView, command: ConfigureTenant, principal: Pr
     if command.unread_tools is not None:
         new = replace(new, unread_tools=_check_tools(command.unread_tools))
     return Decision(() if new == old else (TenantConfigured.from_settings(new),))
+
+
+def store_settings(view: DecisionView) -> Decision:
+    """Record the present settings. A partition gets them from its home."""
+    is_home = view.catalog.partition == HOME
+    return Decision((TenantConfigured.from_settings(view.catalog.settings),) if is_home else ())
 
 
 def _check_tools(names: Sequence[str]) -> tuple[str, ...]:

@@ -37,6 +37,7 @@ from engine.model.catalog_commands import (
     DeclareRelationKind,
     DeclareTypes,
     DropIndex,
+    MigrateJournal,
     SetCatalog,
 )
 from engine.model.commands import (
@@ -197,6 +198,8 @@ def _decide_command(
             return declarations.declare_index(view, command, principal)
         case DropIndex():
             return declarations.drop_index(view, command, principal)
+        case MigrateJournal():
+            return declarations.store_settings(view)
         case ConfigureTenant():
             return declarations.configure_tenant(view, command, principal)
         case DeclareTypes():

@@ -81,8 +81,7 @@ class _Target(NewJournal):
 
     def __init__(self, plan: SplitPlan, partition: Partition, draft: Path, clock: Clock) -> None:
         uid = create_uid(plan.partitions, partition, clock)
-        reads_calls = plan.catalog.settings.reads_calls_by_default
-        super().__init__(place_journal(draft, partition), uid, clock, reads_calls=reads_calls)
+        super().__init__(place_journal(draft, partition), uid, clock, is_marked=plan.is_marked)
         self._plan, self._partition = plan, partition
         self._places = {SHARED, RUNS} | (set() if partition == HOME else {partition})
         self._versions, self._rows = array("q"), array("q")
@@ -115,7 +114,7 @@ class _Target(NewJournal):
         self.finish()
 
     def _append(self, record: Record, *, is_copy: bool) -> None:
-        # With the map in the first record, no restore and no older release takes a journal for the whole tenant.
+        # With the map in the first record, no restore takes a journal for the whole tenant.
         marks: list[ev.Event] = [] if self.position else [ev.declare_partition(self._plan.partitions, self._partition)]
         marks += [ev.RecordCopied(record.position)] if is_copy and self._partition != HOME else []
         self.append(replace(record, events=(*record.events, *marks)) if marks else record)

@@ -13,7 +13,7 @@ from dataclasses import replace
 from itertools import groupby, islice, repeat
 from pathlib import Path
 
-from engine.database.journal.catalog_loader import reads_calls_by_default
+from engine.database.journal.catalog_loader import has_mark
 from engine.database.journal.item_index import ItemIndex
 from engine.memory.lifecycle.runs import ANNOTATED_STATE
 from engine.model import events as ev
@@ -75,8 +75,8 @@ def join_journals(directories: Sequence[Path], target: Path, clock: Clock) -> li
     sources = [JoinedSource() for _ in directories]
     with ExitStack() as stack:
         indexes = [stack.enter_context(read_index(directory)) for directory in directories]
-        reads_calls = reads_calls_by_default(indexes[0])
-        journal = stack.enter_context(closing(NewJournal(target, clock.entropy(16), clock, reads_calls=reads_calls)))
+        is_marked = has_mark(indexes[0])
+        journal = stack.enter_context(closing(NewJournal(target, clock.entropy(16), clock, is_marked=is_marked)))
         streams = (zip(repeat(source), read_records(index)) for source, index in zip(sources, indexes, strict=True))
         # No copy is older than its original, and of equal times the home's comes first.
         parts = heapq.merge(*streams, key=lambda part: part[1].recorded_at)
@@ -90,7 +90,7 @@ def join_journals(directories: Sequence[Path], target: Path, clock: Clock) -> li
 
 
 def _join_progress(sources: Sequence[JoinedSource], indexes: Sequence[ItemIndex]) -> dict[str, float]:
-    """Return up to where all journals have read the messages of earlier releases again. The mention worker needs no
+    """Return up to where all journals have annotated the messages that lacked it. The mention worker needs no
     such value: it starts anew, and writes nothing twice."""
     marks = [int(read_journal_state(index).get(ANNOTATED_STATE, 0)) for index in indexes]
     ends = [max(source.last_versions[-1] for source in sources)]

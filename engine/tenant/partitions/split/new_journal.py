@@ -2,7 +2,6 @@
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import closing
-from dataclasses import replace
 from itertools import chain
 from pathlib import Path
 
@@ -34,23 +33,19 @@ _TRANSACTION_BYTES = 2_000_000
 
 
 class NewJournal:
-    """A journal that is written in one go. It is complete after `finish`. Its first record gets the mark
-    `reads_calls`, whichever record that is."""
+    """A journal that is written in one go. It is complete after `finish`. `is_marked` says whether its source has
+    the mark in its first record."""
 
-    def __init__(self, directory: Path, uid: bytes, clock: Clock, *, reads_calls: bool) -> None:
+    def __init__(self, directory: Path, uid: bytes, clock: Clock, *, is_marked: bool) -> None:
         create_directory(directory)
-        self._reads_calls = reads_calls
+        self._is_marked = is_marked
         self._directory, self._uid, self._clock = directory, uid, clock
         self.index = ItemIndex(create_journal(directory / JOURNAL_FILE, uid))
         self.position, self.recorded_at, self._hash, self._pending_bytes = 0, 0, GENESIS, 0
         self.index.db.execute("BEGIN IMMEDIATE")
 
     def append(self, record: Record) -> None:
-        is_marked = self._reads_calls and not self.position
-        if record.reads_calls != is_marked:
-            record = replace(record, reads_calls=is_marked)
-
-        stored = encode_record(record, self._hash, self._clock.entropy)
+        stored = encode_record(record, self._hash, self._clock.entropy, is_marked=self._is_marked)
         if record.events or record.key:
             self.index.apply(record, stored)
         insert_records(self.index.db, [stored])

@@ -5,7 +5,7 @@ from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
-from engine.database.journal.catalog_loader import load_catalog
+from engine.database.journal.catalog_loader import has_mark, load_catalog
 from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.provenance import read_creations
 from engine.database.write.decide.placement import find_partition_problems
@@ -48,6 +48,7 @@ class SplitPlan:
         self._joined_groups: dict[str, set[str]] = {}
         """For each group that is connected to others, all of these."""
         self._is_current = bytearray(1)
+        self.is_marked = has_mark(index)
         self.catalog = catalog = load_catalog(index)
         for problem in find_partition_problems(catalog.types):
             self._note("rules of types, which must be changed", problem.place, (problem.message,), blocks=True)

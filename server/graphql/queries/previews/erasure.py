@@ -231,8 +231,7 @@ def _describe_home_erasure(view: ReadView, plan: ErasurePlan) -> dict[str, Any]:
 
 
 def _read_home_erasure(options: Mapping[str, Any]) -> HomeErasure:
-    """A node of 0.7.0 sends only the IDs of the items."""
-    return HomeErasure(options["erased_ids"], options.get("lost_values", {}), options.get("erased_relation_ids", []))
+    return HomeErasure(options["erased_ids"], options["lost_values"], options["erased_relation_ids"])
 
 
 async def read_preview(

@@ -1,0 +1,141 @@
+"""Repair once what a journal without the mark in its first record may hold.
+
+Each step changes only what is still in its earlier form, so a migration that was interrupted can be repeated. The last
+record has an idempotency key, which says that the journal is done. Backups and exports keep it.
+"""
+
+import re
+from collections.abc import Iterator
+from itertools import batched
+
+import numpy as np
+import structlog
+
+from engine.database.journal.catalog_loader import has_mark
+from engine.database.journal.item_index import ItemIndex
+from engine.database.read.hidden_sentences import read_memory_versions
+from engine.database.read.read_options import ANY_TIME
+from engine.database.read.read_view import ReadView
+from engine.database.tenant_interface import TenantInterface
+from engine.memory.lifecycle.batch import WORKER
+from engine.memory.lifecycle.retention.templates import find_template
+from engine.model.catalog_commands import MigrateJournal
+from engine.model.commands import ReviseItem
+from engine.model.messages import inherit_metadata
+from engine.model.state import ItemState
+from engine.runtime.refusals import RefusedError, describe_for_log, unwrap
+from memql.catalog.kinds import RULE_KIND, RUN_KIND
+from memql.types.values import Value
+
+log = structlog.get_logger(__name__)
+
+_BATCH_SIZE = 256
+
+_CUTOFF = "datetime() - duration({days: DAYS})"
+_RULE_CONDITIONS = {
+    "old": f"m.valid_from < {_CUTOFF}",
+    "unimportant": f"m.importance < THRESHOLD AND m.valid_from < {_CUTOFF}",
+    "inactive": f"m.activation < THRESHOLD AND m.recorded_at < {_CUTOFF}",
+    "trivial": f"m.valid_from < {_CUTOFF} AND estimated_importance(m) < THRESHOLD",
+}
+_SPARES_DOCUMENTS = " AND coalesce(m.role, '') <> 'document' AND m.owner <> 'memql:consolidation'"
+_SPARES_UPDATES = (
+    " AND NOT EXISTS { (m)<-[r:DERIVED_FROM]-(t:Task|Goal|Insight) "
+    "WHERE t.method = 'extractive' AND r.essential IS NULL AND (NOT t:Insight OR t.category = 'amount') }"
+)
+_RULE_ENDINGS = ("", _SPARES_DOCUMENTS, _SPARES_UPDATES + _SPARES_DOCUMENTS)
+"""The stored forms of the ready rules that forget documents, pinned items or reminders."""
+
+
+def needs_migration(tenant: TenantInterface) -> bool:
+    """Return whether the journal lacks the mark, and hasn't been migrated."""
+    with tenant.journal.read_connection() as db:
+        if has_mark(ItemIndex(db)):
+            return False
+    return tenant.find_previous(MigrateJournal(), WORKER, _create_key(tenant)) is None
+
+
+def migrate(tenant: TenantInterface) -> None:
+    """Write the repairs. After a refusal, such as for a full disk, the tenant is served and tries again when it is
+    next opened."""
+    try:
+        with tenant.read_view(WORKER, ANY_TIME) as view:
+            revisions = [*_renew_rules(view), *_complete_memories(view)]
+
+        for batch in batched(revisions, _BATCH_SIZE, strict=False):
+            for result in tenant.write_batch([(revision, None) for revision in batch], WORKER):
+                unwrap(result)
+
+        unwrap(tenant.write_sync(MigrateJournal(), WORKER, _create_key(tenant)))
+    except RefusedError as error:
+        log.error("journal not migrated", tenant=tenant.name, problem=describe_for_log(error.refusal))
+    else:
+        log.info("journal migrated", tenant=tenant.name, revised_items=len(revisions))
+
+
+def _create_key(tenant: TenantInterface) -> str:
+    """Each journal needs a key of its own, since a partition gets those of its home too."""
+    return f"migration 1 of {tenant.catalog.partition}"
+
+
+def _list_own_versions(view: ReadView, kind: str, end: int | None = None) -> list[int]:
+    """Return the current items of a kind before the dense ID `end`, without a partition's copies."""
+    versions = np.flatnonzero(view.scope.visible_of_kinds(kind)[:end])
+    own_versions: list[int] = view.scope.columns.remove_copies(versions).tolist()
+    return own_versions
+
+
+def _renew_rules(view: ReadView) -> Iterator[ReviseItem]:
+    """Give each ready retention rule the present query of its template, with its own parameters."""
+    for rule in view.items(_list_own_versions(view, RULE_KIND)):
+        stored_query = str(rule.properties.get("query", ""))
+        query = _renew_query(stored_query)
+        if query != stored_query:
+            reason = "the ready rule now spares documents, pinned items and reminders, as new ones do"
+            yield ReviseItem(id=rule.id, set={"query": query}, reason=reason)
+
+
+def _renew_query(query: str) -> str:
+    endings = "|".join(map(re.escape, _RULE_ENDINGS))
+    for name, condition in _RULE_CONDITIONS.items():
+        pattern = re.escape(f"MATCH (m:Memory) WHERE {condition}")
+        pattern = pattern.replace("DAYS", r"(?P<days>\d+(?:\.\d+)?)")
+        pattern = pattern.replace("THRESHOLD", r"(?P<threshold>\d+(?:\.\d+)?)")
+
+        if match := re.fullmatch(f"{pattern}(?:{endings}) RETURN m", query):
+            values = {parameter: float(text) for parameter, text in match.groupdict().items()}
+            try:
+                return find_template(name).create_query(values)
+            except RefusedError:  # The template never had this value, so a person wrote the rule.
+                break
+    return query
+
+
+def _complete_memories(view: ReadView) -> Iterator[ReviseItem]:
+    """Give the memories that the first version of the steps has made the role and the metadata of their events."""
+    runs = view.items(np.flatnonzero(view.scope.visible_of_kinds(RUN_KIND)))
+    if not any(run.properties.get("steps_version") == 1 for run in runs):
+        return
+
+    end = next((run.dense for run in runs if run.properties.get("steps_version") != 1), None)
+    events = _list_own_versions(view, "Event", end)
+    for batch in batched(events, _BATCH_SIZE, strict=False):
+        for event in view.items(batch):
+            versions = read_memory_versions(view, event)
+            if versions and not versions[-1].retired and (missing := _find_missing(view, event, versions)):
+                reason = "a memory now has the role and the metadata of its event"
+                yield ReviseItem(id=versions[-1].id, set=missing, reason=reason, keep_derived=True)
+
+
+def _find_missing(view: ReadView, event: ItemState, versions: list[ItemState]) -> dict[str, Value]:
+    """Return what a memory lacks of its event. What an earlier version of it had was removed on purpose."""
+    inherited: dict[str, Value] = {
+        "role": event.properties.get("role"),
+        "metadata": inherit_metadata(event.properties.get("metadata"), view.limits.inherited_metadata_bytes),
+    }
+    return {
+        name: value
+        for name, value in inherited.items()
+        if value and not view.catalog.is_redeclared("Memory", name)
+        if all(name not in version.properties for version in versions)
+    }
