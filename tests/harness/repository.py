@@ -11,7 +11,6 @@ ROOT = Path(__file__).parents[2]
 TEXT_SUFFIXES = frozenset({"", *".py .md .toml .sh .lark .memql .yml .yaml .ts .tsx .conf .service .tpl".split()})
 OUR_DOT_FOLDERS = frozenset({".ci", ".github"})
 SKIPPED_FOLDERS = frozenset({"node_modules", "dist", "generated", "__pycache__"})
-RELEASES = ROOT / "tests" / "releases"
 """Each folder in it records a release and is never rewritten, so no rule applies to it."""
 
 
@@ -30,8 +29,6 @@ def copy_sources(folder: Path) -> None:
 def files(folder: Path) -> Iterator[Path]:
     """Yield every file that is edited here. Folders of tools begin with a dot; of those only two are ours."""
     for directory, folders, names in os.walk(folder):
-        if Path(directory) == RELEASES:
-            folders.clear()
         folders[:] = sorted(
             name for name in folders if name not in SKIPPED_FOLDERS and (name in OUR_DOT_FOLDERS or name[0] != ".")
         )

@@ -1,4 +1,4 @@
-"""Fixtures of the tests of released interfaces and files."""
+"""Fixtures of the tests of released files and programs."""
 
 from functools import partial
 

@@ -1,6 +1,5 @@
 """Find the recorded releases, unpack their files, and compare answers and errors with the expected ones."""
 
-import asyncio
 import json
 import sqlite3
 import tarfile
@@ -9,26 +8,18 @@ from contextlib import closing
 from pathlib import Path
 
 FOLDER = Path(__file__).parent
-RELEASES = sorted(path for path in FOLDER.glob("[0-9]*") if path.is_dir())
-RELEASES_WITH_CLIENTS = [path for path in RELEASES if path.name != "0.1.0"]
-RELEASES_WITH_DOCUMENTS = [path for path in RELEASES_WITH_CLIENTS if path.name != "0.2.0"]
+RELEASES = sorted(FOLDER.glob("[0-9]*/"), key=lambda path: [int(part) for part in path.name.split(".")])
+PROGRAMS = FOLDER / "programs"
+RELEASES_WITH_DOCUMENTS = RELEASES[2:]
 """These also have responses to grants, plain nodes, constraints, a webhook and the receipt of an erasure."""
-RELEASES_WITH_CHATS = [path for path in RELEASES_WITH_DOCUMENTS if path.name != "0.3.0"]
-"""These also have the REST API and mem0's routes."""
-RELEASES_WITH_DECISIONS = [path for path in RELEASES_WITH_CHATS if path.name != "0.4.0"]
-RELEASES_WITH_TYPES = [path for path in RELEASES_WITH_DECISIONS if path.name != "0.5.0"]
-RELEASES_WITH_RULES = [path for path in RELEASES_WITH_TYPES if path.name != "0.6.0"]
+RELEASES_WITH_CHATS = RELEASES[3:]
+RELEASES_WITH_DECISIONS = RELEASES[4:]
+RELEASES_WITH_TYPES = RELEASES[5:]
+RELEASES_WITH_RULES = RELEASES[6:]
 """These also have teams, own operations, synced tables, relations in bulk and `@extract`."""
+RELEASES_WITH_CALLS = RELEASES[7:]
 KEY_PREFIX, SECRET_PREFIX = "mk_", "whsec_"
 """Keys and secrets of webhooks are recorded without these, since scanners for leaked credentials look for them."""
-
-
-def list_distinct(releases: list[Path], name: str) -> list[Path]:
-    """Return the first release of each version of a file. A program that several have recorded needs one run."""
-    first_releases: dict[bytes, Path] = {}
-    for release in releases:
-        first_releases.setdefault((release / name).read_bytes(), release)
-    return list(first_releases.values())
 
 
 def unpack(archive_path: Path, directory: Path, is_selected=lambda name: True) -> Path:
@@ -106,13 +97,3 @@ def check_newer_format_error(message, code):
     assert "written by a newer version of MemQL" in message
     assert "install that version, or a later one" in message
     assert "damage" not in message.lower()
-
-
-async def run_program(server, *command):
-    """Run a program with the URL of a server. Return its warnings."""
-    async with server as caller, caller.listening() as url:
-        pipes = {"stdout": asyncio.subprocess.PIPE, "stderr": asyncio.subprocess.PIPE}
-        program = await asyncio.create_subprocess_exec(*command, url.removesuffix("/graphql"), **pipes)
-        output, errors = await program.communicate()
-    assert (program.returncode, output.decode()) == (0, "done\n"), errors.decode()
-    return errors.decode()

@@ -98,7 +98,7 @@ def respond_as_model(handler):
         if event["text"] in _REPLIES:
             part, entry = _REPLIES[event["text"]]
             reply[part].append({"quote": event["text"], "event": event["number"], **entry})
-    if "passages" in handler.recorded_request.body["messages"][0]["content"]:  # After 0.4.0, facts have the notes.
+    if "passages" in handler.recorded_request.body["messages"][0]["content"]:  # Facts have the notes.
         hob = {"subject": "the user", "predicate": "has", "object": "hob", "object_type": None, "is_vital": False}
         reply["facts"] = [fact(HOB, text=HOB, note=each["ends"], **hob) for each in reply.pop("notes")]
     chat_response(reply)(handler)

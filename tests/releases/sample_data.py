@@ -16,7 +16,7 @@ REPEATED_WRITE = {"text": "The ferry leaves at seven.", "idempotencyKey": "ferry
 PASSWORD = "only for these samples"
 CHAT = [("user", "I am allergic to nuts."), ("assistant", "Noted."), ("user", "I live in Porto.")]
 TIMES = {"due": date(2026, 5, 4), "sent": datetime.fromisoformat("2026-04-20T14:00:00.250+05:00"), "opens": time(9, 30)}
-"""Parameters that become properties of Ada's invoice. Release 0.3.0 has stored them as strings."""
+"""Parameters that become properties of Ada's invoice. The oldest data has them as strings."""
 REMOVED_WORD = "quillwort"
 """Only the text that Ada's document `lease` had before its removal has this word."""
 POLICY = "# Refunds\n\n## Limit\n\nA refund is at most {} euros.\n\n## Time\n\nA refund takes a week."
@@ -112,8 +112,7 @@ async def write_items(caller):
         return (await caller.do(mutation, **input_))["ids"][0]
 
     await caller.do("declareLabel", label="Pinned")
-    await caller.do("declareKind", name="Recipe", text="title", properties=[{"name": "title", "type": "STRING"}])
-    await caller.do("declareProperty", kind="Recipe", name="baked_on", type="DATE")
+    await caller.do("declareProperty", kind="Memory", name="baked_on", type="DATE")
     await caller.do("declareRelationKind", name="BAKES", properties=[{"name": "times", "type": "INTEGER"}])
     await caller.do("declarePredicate", name="rows_for", category="relationship", functional=True)
 
@@ -149,7 +148,7 @@ async def write_items(caller):
     goal = await write("rememberGoal", title="Repair the boat", dueAt="2024-09-01T00:00:00Z", priority=2)
     varnish = await write("rememberTask", title="Buy varnish", partOf={"id": goal}, assignee="Dora")
     await caller.do("rememberTask", title="Paint the hull", partOf={"id": goal}, dependsOn=[{"id": varnish}])
-    recipe = await write("rememberItem", kind="Recipe", properties={"title": "Rye bread", "baked_on": "2024-03-02"})
+    recipe = await write("remember", text="Rye bread", properties={"baked_on": "2024-03-02"})
     rule = {"name": "drafts", "query": "MATCH (m:Memory {category: 'draft'}) RETURN m"}
     await caller.do("rememberItem", kind="RetentionRule", properties=rule)
 

@@ -78,7 +78,6 @@ def _add_series(hana):
 
 def _add_own_data(db, kim):
     kim.put_document("kiln", MANUAL.format("nine"))
-    mutate(db, "declareKind", name="Glaze", text="title", properties=[{"name": "title", "type": "STRING"}])
     mutate(db, "declareRelationKind", name="FIRED_IN", properties=[{"name": "cone", "type": "INTEGER"}])
     kim.execute("CREATE (:Glaze {title: 'Celadon'})-[:FIRED_IN {cone: 9}]->(:Kiln {name: 'Bertha'})")
 

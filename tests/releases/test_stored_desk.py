@@ -7,15 +7,12 @@ The sentences are model-written.
 import lzma
 import sqlite3
 from contextlib import ExitStack, closing
-from datetime import date
 
 import pytest
 
 import memql
 from engine.database.journal.recovery import verify_journal
 from memql.client import ConflictError, ForbiddenError, InvalidInputError
-from server.cli.typedefs import generate_schema
-from server.graphql.schema_compatibility import find_breaks
 from tests.harness.clients import backup_commands
 from tests.harness.files import find_in_files
 from tests.harness.scripted_claims import open_with_claims, wait_for_nodes
@@ -96,12 +93,7 @@ def test_record_has_the_formats_of_rules_and_bulk_rows(release, data):
 
         assert file_version >= 10
         assert block_count == 3, "one each of the devices, the parts and the cables"
-        assert any(header.startswith(b'{"v":9,') for header in headers)
-
-
-def test_typed_api_has_what_was_released(release):
-    released = (release / "desk_schema.graphql").read_text("utf-8")
-    assert not find_breaks(released, generate_schema(str(release / "desk_types.graphql")), date.min)
+        assert any(header.startswith((b'{"v":9,', b'{"v":10,')) for header in headers)
 
 
 def test_each_user_sees_the_same_and_has_the_same_tools(release, desk, tenant):

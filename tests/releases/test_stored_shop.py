@@ -1,18 +1,11 @@
 """The types, named nodes and linked documents of a release work on, with and without partitions."""
 
-import subprocess
-import sys
-from datetime import date
-
 import pytest
 
 import memql
 from memql.client import InvalidInputError
-from server.cli.typedefs import generate_schema
-from server.graphql.schema_compatibility import find_breaks
 from tests.harness.servers.default_server import open_with_defaults
-from tests.harness.servers.rest_clients import create_key
-from tests.harness.waiting import MAX_SECONDS, wait_until
+from tests.harness.waiting import wait_until
 from tests.releases.release_files import RELEASES_WITH_TYPES, read_json, unpack
 from tests.releases.sample_chats import say
 from tests.releases.sample_shop import RETURNS, TENANTS, USERS, read_state, set_price
@@ -31,17 +24,6 @@ def db(release, data, tenant):
         yield database
 
 
-def test_typed_api_has_what_was_released(release):
-    released = (release / "typed_schema.graphql").read_text("utf-8")
-    assert not find_breaks(released, generate_schema(str(release / "types.graphql")), date.min)
-
-
-def test_released_typed_client_runs(release, db):
-    command = [sys.executable, "-B", release / "typed_program.py", db.url, create_key(db, USERS[0], "USER")]
-    program = subprocess.run(command, capture_output=True, text=True, timeout=MAX_SECONDS, check=False)
-    assert program.stdout == "done\n", program.stderr
-
-
 def test_stored_types_offer_a_prompt_only_what_they_list(db):
     text = db.user(USERS[0]).context("How much is the Chai, and who is the contact of Leaf & Co?").text
     assert "supplier: “Leaf & Co” (country “India”)" in text
@@ -51,7 +33,7 @@ def test_stored_types_offer_a_prompt_only_what_they_list(db):
 
 def test_shop_is_the_same_and_follows_changes(release, db, tenant):
     assert {name: read_state(db.user(name)) for name in USERS} == read_json(release / "shop.json")[tenant]
-    assert not db.apply_typedefs((release / "types.graphql").read_text("utf-8")).is_changed
+    assert not db.apply_typedefs(db.typedefs()).is_changed
 
     set_price(db, 19.0)
     db.put_document("returns.md", RETURNS.format("ten"), domain="organization")

@@ -143,7 +143,7 @@ def test_split_warns_of_a_single_relation_that_spans_partitions():
 
 @pytest.mark.parametrize(
     "path",
-    ["examples/shop/types.graphql", "examples/tool-library/types.graphql", "tests/releases/0.7.0/desk_types.graphql"],
+    ["examples/shop/types.graphql", "examples/tool-library/types.graphql", "tests/releases/desk_types.graphql"],
 )
 def test_examples_get_no_warning(path):
     assert review_change(Catalog(), None, parse_typedefs((ROOT / path).read_text("utf-8"))) == ([], [])

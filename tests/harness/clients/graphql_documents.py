@@ -15,9 +15,9 @@ from typing import Any
 import pytest
 from graphql import DocumentNode, GraphQLError, GraphQLSchema, OperationDefinitionNode, parse, validate
 
-from tests.harness.repository import RELEASES, ROOT, files
+from tests.harness.repository import ROOT, files
 
-_PROGRAMS = ("__main__.py", "application.py", "rest_program.py")
+_PROGRAMS = ("__main__.py", "application.py", "rest_program.py", "command_program.py")
 """Importing these would run them."""
 _CODE_BLOCK = re.compile(r"^```(?:graphql|gql)\n(.*?)^```", re.MULTILINE | re.DOTALL)
 _JSON_QUERY = re.compile(r'"query":\s*("(?:[^"\\]|\\.)*")')
@@ -30,7 +30,7 @@ def find_documents(schema: GraphQLSchema) -> Iterator[tuple[str, DocumentNode]]:
         text = path.read_text("utf-8")
         for document_text in (*_CODE_BLOCK.findall(text), *(json.loads(each) for each in _JSON_QUERY.findall(text))):
             yield from _parse_if_valid(schema, path, document_text, visited_texts)
-    for path in sorted({*files(ROOT), *RELEASES.rglob("*.graphql")}):
+    for path in sorted(files(ROOT)):
         if path.suffix == ".graphql" and path.name != "schema.graphql":
             yield from _parse_if_valid(schema, path, path.read_text("utf-8"), visited_texts)
     for folder in ("server", "tests", "bench"):

@@ -18,7 +18,7 @@ import memql
 from tests.harness.clients import forking_programs
 from tests.harness.clients.forking_programs import REQUESTS, SECONDS, USERS, to_memory
 from tests.harness.servers.opened_directory import SETTINGS, forked_program, memql_server
-from tests.releases.release_files import FOLDER
+from tests.releases.release_files import PROGRAMS
 
 __all__ = ["memql_server"]
 
@@ -52,7 +52,7 @@ def test_workers_of_multiprocessing_use_the_client(run, program):
 
 
 def test_workers_use_a_generated_client(run, tmp_path):
-    arguments = "codegen", FOLDER / "client_operations.graphql", "--out", tmp_path / "client"
+    arguments = "codegen", PROGRAMS / "client_operations.graphql", "--out", tmp_path / "client"
     subprocess.run([*forked_program(), *arguments], check=True)
     run("generated")
 

@@ -24,11 +24,11 @@ from tests.harness.repository import ROOT
 from tests.harness.servers.default_server import open_with_defaults
 from tests.harness.servers.old_server import serve_old_server
 from tests.harness.servers.opened_directory import SETTINGS, forked_program
-from tests.releases.client_packages import PACKAGE, compile_applications
-from tests.releases.release_files import RELEASES_WITH_CLIENTS, list_distinct
+from tests.releases.release_files import PROGRAMS
+from tests.releases.sample_chats import mutate
 
+PACKAGE = ROOT / "clients" / "typescript"
 DEFAULTS = {"MEMQL_EMBEDDER": "auto", "MEMQL_FACT_EXTRACTOR": "auto"}
-RELEASES_WITH_NEW_PROGRAMS = list_distinct(RELEASES_WITH_CLIENTS, "application.mts")
 
 
 @pytest.fixture(scope="module")
@@ -141,20 +141,23 @@ def test_program_of_the_manual_has_types_and_runs(application):
 
 
 @pytest.fixture(scope="module")
-def compiled_releases(application):
-    """Compile the programs of all releases at once, since the compiler takes longest to read the libraries."""
-    sources = [
-        shutil.copy(path / "application.mts", application / f"{path.name}.mts") for path in RELEASES_WITH_NEW_PROGRAMS
-    ]
-    compile_applications(application, *sources)
+def compiled_program(application):
+    shutil.copy(PROGRAMS / "application.mts", application)
+    options = "--strict --skipLibCheck --module nodenext --target es2022 --types node --typeRoots".split()
+    types = PACKAGE / "node_modules" / "@types"
+    run(application, "node", "node_modules/typescript/bin/tsc", *options, types, "application.mts")
+    return "application.mjs"
 
 
-@pytest.mark.usefixtures("compiled_releases")
-@pytest.mark.parametrize("release", RELEASES_WITH_NEW_PROGRAMS, ids=lambda path: path.name)
-def test_program_of_a_release_has_types_and_runs(application, release):
+@pytest.mark.parametrize("options", [(), ("--partitioned",)], ids=["whole", "partitioned"])
+def test_program_of_the_released_manual_has_types_and_runs(application, compiled_program, options):
     with memql.open(settings=SETTINGS, program=forked_program()) as db:
+        if options:
+            groups = [{"name": "family", "users": ["ann", "bob"]}]
+            mutate(db, "createTenant", name="default", partitions=4, groups=groups)
+
         key = (db.path / "admin.key").read_text()
-        assert run(application, "node", f"{release.name}.mjs", db.url, MEMQL_KEY=key) == "done\n"
+        assert run(application, "node", compiled_program, db.url, *options, MEMQL_KEY=key) == "done\n"
 
 
 def test_example_runs(application):
