@@ -29,7 +29,7 @@ test("the error names both versions", async () => {
 
 test("known requests work without asking for the version", async () => {
   const urls = [];
-  const db = connect(OLD_URL, { fetch: (url, options) => (urls.push(url), fetch(url, options)) });
+  const db = connect(OLD_URL, { fetch: (url, options) => (urls.push(url), globalThis.fetch(url, options)) });
   assert.equal((await db.remember("Prefers aisle seats")).text, "Prefers aisle seats");
   assert.deepEqual(urls, [`${OLD_URL}/graphql`]);
 });
@@ -40,6 +40,8 @@ test("a mistake keeps its error on a current server", async () => {
 
 test("a mistake keeps its error if a proxy hides the version", async () => {
   const send = (url, options) =>
-    url.endsWith("/livez") ? new Response("<h1>", { status: 404 }) : fetch(url, options);
+    url.endsWith("/livez")
+      ? new globalThis.Response("<h1>", { status: 404 })
+      : globalThis.fetch(url, options);
   await assert.rejects(connect(OLD_URL, { fetch: send }).graphql("{ memorys { position } }"), isMistake);
 });
