@@ -140,6 +140,15 @@ def test_retention_forgets_in_every_journal(memql_db, users):
     assert list_texts(memql_db) == []
 
 
+def test_force_does_not_accept_the_exposure_of_nodes_in_a_partition(memql_db, users):
+    memql_db.apply_typedefs("type Cart @node { code: String }")
+    users[2].execute("CREATE (:Cart {code: 'x'})")
+    types = 'type Cart @node(team: "sales") { code: String }'
+    with pytest.raises(ClientError, match=r"would keep their readers.*`acceptExposure`"):
+        memql_db.apply_typedefs(types, force=True)
+    assert memql_db.apply_typedefs(types, force=True, accept_exposure=True).is_changed
+
+
 def test_declarations_are_checked_against_private_nodes(memql_db, users):
     users[2].execute("CREATE (:Cart {code: 'x'}), (:Cart {code: 'x'})")
     with pytest.raises(ClientError, match="Cart"):
