@@ -98,7 +98,7 @@ def _copy_templates(names: Collection[str], language: Language) -> dict[str, str
     )
     header = _header(language, {})
     if language == "python":
-        copies = {"py.typed": "", "client_version.py": f'{header}CLIENT_VERSION = "{__version__}"\n'}
+        copies = {"py.typed": ""}
     else:
         copies = {"client_version.ts": f'{header}export const CLIENT_VERSION = "{__version__}";\n'}
 

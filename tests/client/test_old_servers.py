@@ -9,6 +9,7 @@ from typer.testing import CliRunner
 
 import memql
 from memql.client import OperationError, ServerTooOldError
+from memql.client.core.client_version import CLIENT_VERSION
 from server.cli.main import app
 from tests.harness.clients.workspace import run_codegen, run_command
 from tests.harness.repository import ROOT
@@ -51,6 +52,10 @@ def check_report(text, server):
     assert f"the server at {server.url} has version 0.7.0" in text
     assert f"a client of version {VERSION}" in text
     assert f"upgrade the server to {VERSION}, or use a client of version 0.7.0" in text
+
+
+def test_client_has_the_version_of_the_package():
+    assert CLIENT_VERSION == VERSION, "set it in memql/client/core/client_version.py too"
 
 
 @pytest.mark.parametrize(

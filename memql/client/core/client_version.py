@@ -1,5 +1,3 @@
-"""The version of this client. `memql codegen` writes the number into its copy of this module."""
+"""The version of this client. Generated clients get a copy of this module, and can't import `memql.__version__`."""
 
-from memql import __version__
-
-CLIENT_VERSION = __version__
+CLIENT_VERSION = "0.8.0"

@@ -39,7 +39,7 @@ from server.codegen.python_source import (
     to_sync_module,
 )
 
-TEMPLATES = ("__init__.py", "errors.py", "forks.py", "protocol.py", "transport.py", "values.py")
+TEMPLATES = ("__init__.py", "client_version.py", "errors.py", "forks.py", "protocol.py", "transport.py", "values.py")
 _SCALARS = {
     "ID": "str", "String": "str", "Int": "int", "Float": "float", "Boolean": "bool", "DateTime": "datetime",
     "Date": "Date", "Time": "Time", "Position": "int", "BigInt": "int", "LocalDateTime": "str", "LocalTime": "str",

@@ -14,8 +14,8 @@ from server.codegen.naming import number_duplicates, python_name
 from server.codegen.python_source import Imports, docstring_lines, format_module, string_literal, to_sync
 
 TEMPLATES = (
-    "__init__.py", "errors.py", "forks.py", "protocol.py", "transport.py", "runtime.py", "executors.py",
-    "http_executor.py",
+    "__init__.py", "client_version.py", "errors.py", "forks.py", "protocol.py", "transport.py", "runtime.py",
+    "executors.py", "http_executor.py",
 )  # fmt: skip
 _TYPES = {
     "string": "str", "integer": "int", "float": "float", "boolean": "bool", "date": "date", "datetime": "datetime",
