@@ -1,7 +1,5 @@
 """What the client returns: items, hits and profiles."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
@@ -78,7 +76,7 @@ class Item:
                 LaterSentence(later["text"], datetime.fromisoformat(later["saidAt"]), later["relationId"])
                 for later in node.get("possiblyOutdatedBy", ())
             ),
-            node["caption"],
+            node.get("caption", ""),
         )
 
     @property
