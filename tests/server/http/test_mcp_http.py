@@ -115,7 +115,7 @@ async def test_model_gets_the_text_once(admin, query, name, agent, mode, is_text
             assert {tool.output_schema is None for tool in (await client.list_tools()).tools} == {is_text}
             result = await client.call_tool("query", {"memql": "RETURN 'quagga' AS animal"})
         assert "text or structured" in (await http.post(f"{admin.url}/mcp?results=txt", json={})).text
-    assert result.model_dump_json().count("quagga") == (1 if is_text else 3)
+    assert result.model_dump_json().count("quagga") == (1 if is_text else 2)
 
 
 @pytest.mark.parametrize("role", ["USER", "ADMIN"])
