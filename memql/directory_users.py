@@ -3,8 +3,6 @@
 It ships with the client, but is outside its package, so that a server doesn't import the client and httpx for it.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import time

@@ -4,7 +4,7 @@ import os
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 import numpy as np
 from numpy.typing import NDArray
@@ -95,9 +95,6 @@ def format_messages(conversation: Conversation) -> list[str]:
     """Return the messages as texts for a database that has no authors. Questions name the speakers, so with the names
     more is found, by words and by meaning."""
     return [f"{message.speaker}: {message.text}" for message in conversation.messages]
-
-
-T = TypeVar("T", int, tuple[int, int])
 
 
 def fuse_rankings[T: (int, tuple[int, int])](*rankings: Sequence[T]) -> dict[T, float]:

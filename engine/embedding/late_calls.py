@@ -10,12 +10,9 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import Future
 from contextlib import contextmanager
 from dataclasses import dataclass
-from typing import TypeVar
 
 from engine.runtime.clock import Clock
 from memql.errors import Refusal, unavailable
-
-T = TypeVar("T")
 
 MAX_ABANDONED_CALLS = 8
 """Calls that reads have left, and that still run. Further reads do without a vector at once: each call has a thread."""
@@ -43,7 +40,7 @@ class LateCalls:
         message = f"the embedding API did not respond within `embedding.read_seconds` ({read_seconds:g})"
         self._refusal = unavailable("EMBEDDER_LATE", message, "try again later, or raise that setting")
 
-    def start(self, work: Callable[[], T | Refusal], turns: int = 1) -> TimedCall[T]:
+    def start[T](self, work: Callable[[], T | Refusal], turns: int = 1) -> TimedCall[T]:
         """Start the work of a read, which may take `turns` times the usual wait."""
         future: Future[T | Refusal] = Future()
 
@@ -60,7 +57,7 @@ class LateCalls:
             threading.Thread(target=context.run, args=(run,), name="embedding for a read", daemon=True).start()
         return TimedCall(future, self._clock.monotonic() + turns * self._read_seconds)
 
-    def wait(self, call: TimedCall[T]) -> T | Refusal:
+    def wait[T](self, call: TimedCall[T]) -> T | Refusal:
         """Return the result of a call, or a refusal at its deadline."""
         try:
             return call.future.result(max(0.0, call.deadline - self._clock.monotonic()))

@@ -6,13 +6,11 @@ stem, and count up in the last two digits.
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, TypeVar
+from typing import Any
 
 from engine.model.events import Event, RelationRecorded
 from engine.runtime.clock import ID_DIGIT_PAIRS
 from memql.types.values import FOREVER
-
-T = TypeVar("T")
 
 RUN_TAG = "relations"
 MIN_RUN_ROWS = 32

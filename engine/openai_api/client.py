@@ -11,7 +11,7 @@ from collections.abc import Callable, Mapping
 from concurrent import futures
 from contextlib import AbstractContextManager
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 import structlog
 
@@ -33,7 +33,6 @@ if TYPE_CHECKING:
 
 log = structlog.get_logger(__name__)
 
-T = TypeVar("T")
 
 OPENAI_URL = "https://api.openai.com/v1"
 MIN_BACKOFF_SECONDS = 0.5
@@ -125,7 +124,7 @@ class ApiClient:
         if self._openai:
             self._openai.close()
 
-    def retry(self, attempt: Callable[[], T | Failure]) -> T | Failure:
+    def retry[T](self, attempt: Callable[[], T | Failure]) -> T | Failure:
         """Call `attempt` until it succeeds, and return the last failure if it doesn't. An attempt sends one request,
         unless a limit of the caller doesn't allow it."""
         failure: Failure | None = None
@@ -169,7 +168,7 @@ class ApiClient:
 
     # One request
 
-    def request(
+    def request[T](
         self,
         send: Send,
         parse: Callable[[bytes], T | Failure],

@@ -10,11 +10,9 @@ import contextvars
 import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, nullcontext, suppress
-from typing import Self, TypeVar
+from typing import Self
 
 from memql.errors import Refusal, unavailable
-
-T = TypeVar("T")
 
 _INTERRUPT_INTERVAL = 0.05
 """Seconds between repeated interrupts of an engine: an interrupt between two of its statements has no effect."""

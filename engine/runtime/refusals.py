@@ -5,11 +5,8 @@ functions that run a query. So do checks of input and calls of models, whose cal
 """
 
 import traceback
-from typing import TypeVar
 
 from memql.errors import Reason, Refusal
-
-T = TypeVar("T")
 
 _MODEL_CODES = ("EMBEDDER_", "LLM_")
 

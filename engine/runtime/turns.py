@@ -1,9 +1,6 @@
 """Long work that lets other work take turns with it on the same thread."""
 
 from collections.abc import Generator
-from typing import TypeVar
-
-T = TypeVar("T")
 
 type InTurns[T] = Generator[None, None, T]
 """Work that yields between two turns, and returns a result."""

@@ -6,7 +6,7 @@ from contextlib import AbstractContextManager, contextmanager, nullcontext, supp
 from dataclasses import replace
 from functools import lru_cache
 from pathlib import Path
-from typing import Self, TypeVar
+from typing import Self
 
 import structlog
 
@@ -86,8 +86,6 @@ from memql.catalog.catalog import Catalog
 from memql.catalog.prompt_rules import PromptRules
 from memql.compiler import Store
 from memql.errors import Refusal, unavailable
-
-T = TypeVar("T")
 
 log = structlog.get_logger(__name__)
 
@@ -535,7 +533,7 @@ class Tenant:
             if not (self.log.is_current() or self.log.is_follower):
                 raise RefusedError(NOT_OWNER)
 
-    def read_sync(
+    def read_sync[T](
         self, query: Callable[[ReadView], T | Refusal], principal: Principal, options: ReadOptions = LATEST
     ) -> T | Refusal:
         """Return the result of `query` for a read view, or the refusal of `read_view`."""
@@ -586,7 +584,7 @@ class Tenant:
             self.deferred_sections.count_unembedded,
         )  # fmt: skip
 
-    async def read(
+    async def read[T](
         self, query: Callable[[ReadView], T | Refusal], principal: Principal, options: ReadOptions = LATEST
     ) -> T | Refusal:
         """Run `read_sync` in a thread. Cancelling the task cancels the read."""

@@ -4,8 +4,6 @@ To reach the server, the hook must import the client, which takes longer than mo
 the project's next prompt, answer or failure. Its file is deleted when the server has it, or its question is erased.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import os

@@ -1,7 +1,5 @@
 """Record the calls of tools that an agent has made, as messages of OpenAI's format: each call, and then its result."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Iterator, Mapping, Sequence

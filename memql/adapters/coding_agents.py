@@ -6,8 +6,6 @@ This is `memql hook` without the time that the command line takes to start. What
 within `--timeout` and exits with 0, since the agent waits for it.
 """
 
-from __future__ import annotations
-
 import argparse
 import hashlib
 import json

@@ -1,7 +1,5 @@
 """Read the call of a tool from the event of a coding agent's hook: a command that writes or fails, or an edit."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import re

@@ -5,8 +5,6 @@ Each event starts a new process, so the open failures of a session are in a smal
 succeeds needs neither the server nor the patterns of secrets.
 """
 
-from __future__ import annotations
-
 import re
 import time
 from collections.abc import Mapping

@@ -4,8 +4,6 @@ That event has the new items, such as a summary. For the retained ones it refers
 their words: a message that is erased or forgotten also leaves the compacted history.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple

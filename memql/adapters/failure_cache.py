@@ -1,8 +1,6 @@
 """The open failures of a coding agent's sessions, each session's in a small file. They repeat events of the server, so
 they are discarded when those are erased."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import os

@@ -7,8 +7,6 @@
 >>> runner = Runner(app_name="kitchen", agent=agent, session_service=sessions, memory_service=memory)
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Callable, Iterator, Mapping, Sequence

@@ -5,8 +5,6 @@
 >>> agent.invoke({"messages": "I live in Porto."}, {"configurable": {"thread_id": "c1"}}, context={"user_id": "ann"})
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager

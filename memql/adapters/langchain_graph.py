@@ -4,8 +4,6 @@
 >>> chain.invoke({"query": "What am I allergic to?"})
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import re

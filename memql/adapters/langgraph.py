@@ -6,8 +6,6 @@
 >>> store.search(("notes",), query="seats")
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import operator

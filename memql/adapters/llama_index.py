@@ -4,8 +4,6 @@
 >>> await agent.run("What should I cook?", memory=memory)
 """
 
-from __future__ import annotations
-
 import ast
 import asyncio
 import copy

@@ -5,8 +5,6 @@
 >>> await Runner.run(agent, "What should I cook?", session=MemQLSession(ann, "c1"), run_config=config)
 """
 
-from __future__ import annotations
-
 import asyncio
 import uuid
 from collections.abc import Mapping, Sequence

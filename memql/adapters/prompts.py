@@ -1,8 +1,6 @@
 """What the adapters have in common: whose memory a run uses, how its context is put into a prompt, and how
 the answer is recorded."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import math
@@ -11,7 +9,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from functools import partial
-from typing import Any, Literal, TypedDict, TypeVar, get_args
+from typing import Any, Literal, TypedDict, get_args
 
 from memql.client import (
     ConflictError,
@@ -46,8 +44,7 @@ CITATION_REQUEST = (
     "When you use a line of the memory, cite its label in brackets after your statement, such as [2], [P1] or [S1]."
 )
 
-_Run = TypeVar("_Run")
-UserSelector = User | Callable[[_Run], User]
+type UserSelector[Run] = User | Callable[[Run], User]
 """A user, or a function that returns the user of a run."""
 Placement = Literal["user", "system"]
 """The message that gets the context: the user's last one, or the system's. A context changes with each turn, and a

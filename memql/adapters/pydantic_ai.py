@@ -4,8 +4,6 @@
 >>> agent.run_sync("I live in Porto.", deps="ann")
 """
 
-from __future__ import annotations
-
 import asyncio
 import copy
 from collections.abc import Awaitable, Callable, Container, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Record a turn once, although a framework gives its messages new IDs and times when it runs the turn again."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from datetime import UTC, datetime
 from itertools import groupby

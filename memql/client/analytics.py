@@ -1,7 +1,5 @@
 """The figures of `analytics`, and the operation that reads them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import date, datetime, time, timedelta, timezone

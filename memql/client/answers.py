@@ -1,7 +1,5 @@
 """Recorded answers, and the input that records one."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Whether a tenant reads the calls of tools."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any

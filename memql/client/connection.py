@@ -1,7 +1,5 @@
 """Asynchronous requests of a database and its users, whose reads see what any of them has written."""
 
-from __future__ import annotations
-
 import asyncio
 import copy
 import math

@@ -1,8 +1,6 @@
 # Generated from connection.py by tests/client/test_sync_modules.py. Do not edit.
 """Synchronous requests of a database and its users, whose reads see what any of them has written."""
 
-from __future__ import annotations
-
 import copy
 import math
 import ssl

@@ -1,7 +1,5 @@
 """Asynchronous use of a context for a language model: its text, and the record of what the model has answered."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, Unpack

@@ -1,7 +1,5 @@
 """Why each line is in a context, and why an expected item isn't."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any

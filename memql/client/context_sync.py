@@ -1,8 +1,6 @@
 # Generated from context.py by tests/client/test_sync_modules.py. Do not edit.
 """Synchronous use of a context for a language model: its text, and the record of what the model has answered."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, Unpack

@@ -1,7 +1,5 @@
 """Asynchronous access to the messages of one conversation."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any

@@ -1,8 +1,6 @@
 # Generated from conversation.py by tests/client/test_sync_modules.py. Do not edit.
 """Synchronous access to the messages of one conversation."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Asynchronous access to a tenant: where a program begins."""
 
-from __future__ import annotations
-
 import math
 import os
 from collections.abc import Awaitable, Callable, Mapping, Sequence

@@ -1,8 +1,6 @@
 # Generated from database.py by tests/client/test_sync_modules.py. Do not edit.
 """Synchronous access to a tenant: where a program begins."""
 
-from __future__ import annotations
-
 import math
 import os
 from collections.abc import Callable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """A limit on the time of several requests together, for a caller who would rather go on without their result."""
 
-from __future__ import annotations
-
 import math
 import time
 from collections.abc import Iterator

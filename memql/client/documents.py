@@ -1,7 +1,5 @@
 """Documents: texts and files with a key and versions."""
 
-from __future__ import annotations
-
 import base64
 import os
 from collections.abc import Mapping

@@ -3,8 +3,6 @@
 In such keys, all messages without typed words have the same digest, so only the payload tells which an event is.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from .messages import Message, read_messages

@@ -1,7 +1,5 @@
 """Divide events into requests, and mend those that the server refuses."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence

@@ -10,8 +10,6 @@ The server knows the user's own messages by the form of these keys, whatever the
 engine/text/speakers.py.
 """
 
-from __future__ import annotations
-
 import re
 import uuid
 from collections import Counter

@@ -1,7 +1,5 @@
 """Prepare a failed call of a tool for the search of its lessons."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

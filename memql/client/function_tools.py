@@ -1,7 +1,5 @@
 """Plain functions as tools: the JSON Schema of their parameters, and the text of their results."""
 
-from __future__ import annotations
-
 import annotationlib
 import dataclasses
 import inspect

@@ -1,7 +1,5 @@
 """Grants: what a user shares, and what others share with them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import datetime

@@ -4,8 +4,6 @@
 after each shell command, and can't wait for the client to be imported.
 """
 
-from __future__ import annotations
-
 import json
 import os
 from collections.abc import Container

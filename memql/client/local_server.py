@@ -6,8 +6,6 @@ server running, or waits until it is gone and starts the next one. A forked proc
 which therefore lasts until both have left.
 """
 
-from __future__ import annotations
-
 import json
 import math
 import os

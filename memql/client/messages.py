@@ -1,7 +1,5 @@
 """Read messages as OpenAI, Anthropic, LangChain and Gemini have them, and convert them to events."""
 
-from __future__ import annotations
-
 import base64
 import dataclasses
 import hashlib

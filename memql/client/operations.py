@@ -3,8 +3,6 @@
 No mutation selects its errors, so the transport raises them.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from .core.protocol import Document, Resumption

@@ -1,7 +1,5 @@
 """The names by which the server knows users and teams."""
 
-from __future__ import annotations
-
 from numbers import Integral
 from uuid import UUID
 

@@ -1,7 +1,5 @@
 """Convert the parameters of a statement to JSON, and note which of its texts are dates, times or durations."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence, Set
 from datetime import date, datetime, time, timedelta

@@ -4,8 +4,6 @@
 ...     memql_db.user("ann").add("I live in Porto.")
 """
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Asynchronous calls for memories, documents, MemQL and GraphQL, with the rights of a key or of one of its users."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import AsyncGenerator, Mapping, Sequence

@@ -1,8 +1,6 @@
 # Generated from queries.py by tests/client/test_sync_modules.py. Do not edit.
 """Synchronous calls for memories, documents, MemQL and GraphQL, with the rights of a key or of one of its users."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Generator, Mapping, Sequence

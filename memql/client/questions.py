@@ -1,7 +1,5 @@
 """Read a question that is given as the content of a message."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 

@@ -4,8 +4,6 @@ Such are the last turns with another answer, the last turns after a summary, and
 turn. Equal words may also be said again, so a short turn alone proves nothing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime
 from itertools import takewhile

@@ -1,7 +1,5 @@
 """Ready retention rules, and what a rule would forget."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """What the connections of a database and of its users have in common. Threads may use it at the same time."""
 
-from __future__ import annotations
-
 import json
 import logging
 from collections import deque

@@ -1,7 +1,5 @@
 """The rows of a query, for programs, data frames and notebooks."""
 
-from __future__ import annotations
-
 import html
 import json
 from collections import defaultdict

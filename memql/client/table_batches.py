@@ -1,7 +1,5 @@
 """Asynchronous batches of a table's sync: let the server preview all of them, and then write them."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,8 +1,6 @@
 # Generated from table_batches.py by tests/client/test_sync_modules.py. Do not edit.
 """Synchronous batches of a table's sync: let the server preview all of them, and then write them."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Asynchronous reads of a table's sync: the stored nodes and relations to compare it with, and outdated answers."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

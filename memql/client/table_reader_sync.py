@@ -1,8 +1,6 @@
 # Generated from table_reader.py by tests/client/test_sync_modules.py. Do not edit.
 """Synchronous reads of a table's sync: the stored nodes and relations to compare it with, and outdated answers."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The asynchronous sync of a table: compare it with what is stored, check the difference, and write that."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

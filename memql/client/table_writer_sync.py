@@ -1,8 +1,6 @@
 # Generated from table_writer.py by tests/client/test_sync_modules.py. Do not edit.
 """The asynchronous sync of a table: compare it with what is stored, check the difference, and write that."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Asynchronous access to the members of a team."""
 
-from __future__ import annotations
-
 from uuid import UUID
 
 from . import operations

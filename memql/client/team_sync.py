@@ -1,8 +1,6 @@
 # Generated from team.py by tests/client/test_sync_modules.py. Do not edit.
 """Synchronous access to the members of a team."""
 
-from __future__ import annotations
-
 from uuid import UUID
 
 from . import operations

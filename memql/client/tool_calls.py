@@ -1,7 +1,5 @@
 """Check the arguments with which a language model calls a tool, and write the texts that it gets back."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import math

@@ -3,8 +3,6 @@
 clients/typescript/src/tool_definitions.ts is generated from this module by tests/client/test_tools.py.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Literal, TypedDict

@@ -1,7 +1,5 @@
 """Asynchronous tools with which a language model uses the memory of one user, or the operations of a service."""
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 from collections.abc import Iterator, Mapping, Sequence

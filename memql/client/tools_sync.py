@@ -1,8 +1,6 @@
 # Generated from tools.py by tests/client/test_sync_modules.py. Do not edit.
 """Synchronous tools with which a language model uses the memory of one user, or the operations of a service."""
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Iterator, Mapping, Sequence
 from datetime import UTC, datetime

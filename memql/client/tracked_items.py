@@ -1,7 +1,5 @@
 """A user's tasks, goals, amounts and threads, with the sentences that they come from."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import date, datetime

@@ -1,7 +1,5 @@
 """Give the dates, times and durations of a result their types, which the server names beside the values."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping
 from datetime import date, time, timedelta

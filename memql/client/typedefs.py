@@ -1,7 +1,5 @@
 """What applying type definitions changes."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Mapping
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 clients/typescript/src/unread_parts.ts has the same rules.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any

@@ -1,7 +1,5 @@
 """Asynchronous access to the memory of one user."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from datetime import date, datetime

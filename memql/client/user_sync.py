@@ -1,8 +1,6 @@
 # Generated from user.py by tests/client/test_sync_modules.py. Do not edit.
 """Synchronous access to the memory of one user."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from datetime import date, datetime

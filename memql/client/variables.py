@@ -1,7 +1,5 @@
 """Convert the arguments of the client, such as `where`, to variables of GraphQL."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from datetime import UTC, date, datetime, time, timedelta

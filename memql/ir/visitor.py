@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 from dataclasses import fields, is_dataclass, replace
-from typing import Any, TypeVar
+from typing import Any
 
 from memql.errors import Span
 from memql.ir import (
@@ -142,9 +142,6 @@ def pattern_inputs(pattern: Pattern) -> set[Variable]:
     for expression in _direct_expressions(pattern):
         variables |= free_variables(expression)
     return variables - pattern_variables(pattern)
-
-
-E = TypeVar("E")
 
 
 def rewrite_expression[E](expression: E, replace_part: Any) -> E:

@@ -5,7 +5,7 @@ This plan is simple rather than fast. It defines the rows that every optimized p
 
 from collections.abc import Iterable, Set
 from dataclasses import replace
-from typing import Any, TypeVar
+from typing import Any
 
 from memql import ir
 from memql.catalog.kinds import LASTING
@@ -17,8 +17,6 @@ from memql.planner.operators import Operator
 from memql.planner.path_conditions import PathConditions
 from memql.syntax.ast import OPPOSITE_DIRECTIONS
 from memql.types.expression_types import BOOLEAN
-
-E = TypeVar("E", Expression, UpdateClause)
 
 
 def lower(query: ir.Query) -> Operator:

@@ -1,7 +1,5 @@
 """Read shell commands well enough to tell a second attempt from another command, and from one that only looks."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from itertools import groupby, pairwise

@@ -7,7 +7,7 @@ its password or its rights ends its logins in the same transaction.
 import sqlite3
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
-from typing import Any, TypeVar
+from typing import Any
 
 import orjson
 
@@ -19,8 +19,6 @@ from server.auth.identity import LOCAL, MAX_OWNERS, ROLES, Identity, Role, make_
 from server.auth.logins import HOUR, LoginStore, LoginTokens
 from server.auth.passwords import PasswordHasher
 from server.config.auth_settings import Auth
-
-T = TypeVar("T")
 
 MAX_NAME_CHARACTERS = 150
 """Longest name of an account. The principal of one that was registered is longer than its name."""
@@ -209,7 +207,7 @@ class AccountStore:
 
         return self._database.run(work)
 
-    def _run_on_account(
+    def _run_on_account[T](
         self, tenant: str, name: str, work: Callable[[sqlite3.Connection, Account], T | Refusal]
     ) -> T | Refusal:
         def find_and_work(db: sqlite3.Connection) -> T | Refusal:

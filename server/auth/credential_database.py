@@ -8,7 +8,6 @@ import threading
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager, suppress
 from pathlib import Path
-from typing import TypeVar
 
 import structlog
 
@@ -20,7 +19,6 @@ from server.auth import api_key_format
 
 log = structlog.get_logger("memql")
 
-T = TypeVar("T")
 
 KEYS_FILE, SECRET_FILE = "keys.db", "keys.secret"
 KEYS_FORMAT = 2
@@ -102,7 +100,7 @@ class CredentialDatabase:
         # No text has this first byte in UTF-8, so `digest` can't be made to return such a key.
         return hmac.digest(self._secret, b"\xff" + purpose.encode(), "sha256")
 
-    def run(self, work: Callable[[sqlite3.Connection], T]) -> T | Refusal:
+    def run[T](self, work: Callable[[sqlite3.Connection], T]) -> T | Refusal:
         """Run `work` in one transaction. Returns a refusal if the file is unusable."""
         with self._lock:
             try:
@@ -120,7 +118,7 @@ class CredentialDatabase:
                 message = f"{KEYS_FILE} in the data directory is unusable"
                 return unavailable("KEYS_UNREADABLE", message, "check its permissions and the state of the disk")
 
-    def run_on_latest(self, work: Callable[[sqlite3.Connection], T]) -> T | Refusal:
+    def run_on_latest[T](self, work: Callable[[sqlite3.Connection], T]) -> T | Refusal:
         """Run `work` like `run`, after reading what other nodes of a cluster have just changed."""
         self.refresh()
         return self.run(work)

@@ -10,7 +10,6 @@ import unicodedata
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
-from typing import TypeVar
 
 import argon2
 
@@ -18,8 +17,6 @@ from engine.runtime.clock import Clock
 from memql.errors import Refusal, invalid, unavailable
 from server.auth.credential_database import CredentialDatabase
 from server.config.auth_settings import MAX_PASSWORD_CHARACTERS, Passwords
-
-T = TypeVar("T")
 
 PARAMETERS = argon2.profiles.RFC_9106_LOW_MEMORY
 """64 MiB and three passes. They are no setting: with hashes of different cost, the time of a response would tell
@@ -63,7 +60,7 @@ class PasswordHasher:
 
         return await self._compute(password, matches)
 
-    async def _compute(self, password: str, function: Callable[[bytes], T]) -> T | Refusal:
+    async def _compute[T](self, password: str, function: Callable[[bytes], T]) -> T | Refusal:
         if self._pending_count >= self._settings.concurrent_hashes + self._settings.waiting_hashes:
             message = "more passwords wait to be checked than `auth.passwords.waiting_hashes` allows"
             return unavailable("SIGN_IN_BUSY", message, "try again in a moment", is_temporary=True)

@@ -2,9 +2,7 @@
 
 import sys
 from collections.abc import Awaitable, Callable
-from typing import Any, TypeVar
-
-T = TypeVar("T")
+from typing import Any
 
 PROGRESS_QUERY = "{ consolidation { pendingEvents } }"
 PROGRESS_SECONDS = 0.5

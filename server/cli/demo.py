@@ -15,7 +15,7 @@ from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack
 from itertools import chain
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import orjson
 
@@ -38,8 +38,6 @@ from server.importers.jsonl import read_jsonl
 from server.importers.lines import Line, RefusedLine
 from server.importers.recorder import ImportAbortedError, LineRecorder, wait_for_memories
 from server.installation import PROGRAM, program_name
-
-T = TypeVar("T")
 
 TENANT = "demo"
 """The tenant with the records of a cliff railway, which the manuals use."""

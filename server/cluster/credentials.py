@@ -11,7 +11,7 @@ import sqlite3
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import orjson
 
@@ -26,8 +26,6 @@ from server.auth.credential_database import (
 )
 from server.cluster.etcd import Condition, Delete, Etcd, EtcdError, Get, KeyValue, Put, prefix_end
 from server.cluster.keys import ClusterKeys
-
-T = TypeVar("T")
 
 _MAX_AGE_SECONDS = 3.0
 """Time for which credentials are accepted after the last look for changes."""
@@ -80,7 +78,7 @@ class SharedCredentials(CredentialDatabase):
     def on_change(self, notify: Callable[[], None]) -> None:
         self._listeners.append(notify)
 
-    def run(self, work: Callable[[sqlite3.Connection], T]) -> T | Refusal:
+    def run[T](self, work: Callable[[sqlite3.Connection], T]) -> T | Refusal:
         """Run `work` in one transaction, whose changes apply to all nodes. It may run several times."""
         is_current = self.is_current
         try:
@@ -193,7 +191,7 @@ class SharedCredentials(CredentialDatabase):
 
     # Writing changes
 
-    def _publish(self, db: sqlite3.Connection, result: T) -> T:
+    def _publish[T](self, db: sqlite3.Connection, result: T) -> T:
         """Write the changes of the open transaction to etcd, and return `result`."""
         changes = db.execute("SELECT source, id, name FROM changes").fetchall()
         if not changes:

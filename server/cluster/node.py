@@ -7,7 +7,6 @@ import threading
 from collections.abc import Callable, Collection
 from contextlib import suppress
 from pathlib import Path
-from typing import TypeVar
 
 import orjson
 import structlog
@@ -54,7 +53,6 @@ _MIN_FREE_BYTES = 16 * 1024**2
 _CONNECT_SECONDS = 15.0
 """Time for which a starting node waits for etcd."""
 
-T = TypeVar("T")
 
 log = structlog.get_logger("memql")
 
@@ -123,7 +121,7 @@ class ClusterNode:
                     return Problem("ETCD_UNAVAILABLE", message, "cluster.etcd", hint)
                 self._clock.sleep(_POLL_SECONDS)
 
-    def retry(self, action: Callable[[], T | Refusal]) -> T | Refusal:
+    def retry[T](self, action: Callable[[], T | Refusal]) -> T | Refusal:
         """Repeat what this node needs to start until it succeeds, or has failed for some seconds."""
         deadline = self._clock.monotonic() + _CONNECT_SECONDS
         while isinstance(result := action(), Refusal) and result.is_temporary and self._clock.monotonic() < deadline:

@@ -28,13 +28,12 @@ def import_lines(imports: Imports, body: str) -> Iterator[str]:
     """Yield imports of the names that the body uses, in the order of isort."""
     nodes = [node for node in ast.walk(ast.parse(body)) if isinstance(node, ast.Name)]
     used = {node.id for node in nodes if isinstance(node.ctx, ast.Load)}
-    previous_section = "future"
-    yield "from __future__ import annotations"
+    previous_section = None
     for module in sorted(imports, key=lambda module: (_section(module), bool(imports[module]), module)):
         names = sorted(used.intersection(imports[module]), key=_isort_key)
         if not names and (imports[module] or module not in used):
             continue
-        if _section(module) != previous_section:
+        if previous_section not in (None, _section(module)):
             yield ""
         previous_section = _section(module)
         yield from _import_names(module, names) if names else [f"import {module}"]
@@ -122,7 +121,7 @@ def to_sync_module(text: str) -> str:
         names = [item.name for item in node.names]
         if isinstance(node, ast.Import):
             imports |= dict.fromkeys(names, ())
-        elif node.module != "__future__":
+        else:
             imports["." * node.level + (node.module or "")] = names
     lines = text.splitlines()
     body = "\n".join(lines[statements[-1].end_lineno or 0 :])

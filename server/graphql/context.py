@@ -10,7 +10,7 @@ from collections.abc import AsyncGenerator, Callable, Coroutine, Iterable, Seque
 from contextlib import nullcontext
 from dataclasses import replace
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 
 from strawberry import Info
 
@@ -45,8 +45,6 @@ from server.graphql.policy.deadline import Deadline
 from server.graphql.tenant_access import MaintenanceWork, TenantAccess
 from server.graphql.types.errors import RefusalError
 from server.routing.routes import Part, Route
-
-T = TypeVar("T")
 
 SESSION_POSITION = "atLeast"
 """Extension of a request with the highest position that the client has seen: its reads show at least that one. The
@@ -160,7 +158,7 @@ class Context:
             return await self._publish(tenant) or result
         return await self._finish_write(tenant, result, had_effects=had_effects)
 
-    async def _finish_write(self, tenant: Tenant, result: T | Refusal, *, had_effects: bool) -> T | Refusal:
+    async def _finish_write[T](self, tenant: Tenant, result: T | Refusal, *, had_effects: bool) -> T | Refusal:
         """Complete a write to a partitioned tenant: have it repeated in its own journal, or else copied from the home.
         `result` may be a list with the result of each write of a batch."""
         results = result if isinstance(result, list) else [result]
@@ -231,7 +229,7 @@ class Context:
         self.tenants.registry.priorities.note_chat(self.route.journal, (self.principal.id, *self.principal.owners))
         return ticket
 
-    async def read(
+    async def read[T](
         self,
         build: Callable[[ResponseBuilder], T],
         options: ReadOptions,
@@ -400,7 +398,7 @@ class Context:
         worker = self._tenant.mention_worker if self._tenant and not self._reads_replica else None
         return worker is not None and worker.has_backlog
 
-    async def run_on_tenant(self, work: Callable[[Tenant], T | Refusal], *, for_write: bool = False) -> T | Refusal:
+    async def run_on_tenant[T](self, work: Callable[[Tenant], T | Refusal], *, for_write: bool = False) -> T | Refusal:
         """Run `work` on the tenant in a thread of its own. Return its result, or the refusal that it raises."""
         tenant = await self.get_tenant(for_write=for_write)
         if isinstance(tenant, Refusal):
@@ -418,7 +416,7 @@ class Context:
             return await self._finish_write(tenant, result, had_effects=had_effects)
         return result
 
-    async def run_on_keys(self, work: Callable[[KeyStore], T | Refusal]) -> T | Refusal:
+    async def run_on_keys[T](self, work: Callable[[KeyStore], T | Refusal]) -> T | Refusal:
         """Run `work` on the API keys in a thread of its own."""
         if self.tenants.keys is None:
             return unavailable("NO_KEYS", "this server issues no API keys", "ask its operator for access")
@@ -427,7 +425,7 @@ class Context:
         self._has_effects = True
         return await self._run_to_end(start_in_thread(partial(work, self.tenants.keys)))
 
-    async def maintain(self, name: str, work: MaintenanceWork[T]) -> T | Refusal:
+    async def maintain[T](self, name: str, work: MaintenanceWork[T]) -> T | Refusal:
         """Run `work`, which may close the tenant `name`, in a thread of its own. Only administrators of all tenants may
         do this."""
         if refusal := self.identity.check_server_administrator():
@@ -487,7 +485,7 @@ class Context:
             self.is_misplaced = not self._has_effects
         return tenant
 
-    async def _run_to_end(self, work: Coroutine[Any, Any, T] | asyncio.Future[T]) -> T:
+    async def _run_to_end[T](self, work: Coroutine[Any, Any, T] | asyncio.Future[T]) -> T:
         """Run `work` to its end, even if the request is cancelled."""
         task = asyncio.ensure_future(work)
         self._tasks.append(task)

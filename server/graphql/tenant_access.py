@@ -4,7 +4,7 @@ import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable, Hashable
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 
 from graphql import DocumentNode, GraphQLError
 
@@ -26,8 +26,6 @@ from server.processes.server_process import ProcessEndedError, ServerProcess
 from server.routing.copier import HomeCopier
 from server.routing.peers import Peers
 from server.webhooks.dispatcher import WebhookDispatcher
-
-T = TypeVar("T")
 
 _MAX_LISTED_TENANTS = 20
 """Tenants that an error lists."""
@@ -155,7 +153,7 @@ class TenantAccess:
                 return refusal
         return self.registry.delete(name)
 
-    def maintain(self, name: str, work: MaintenanceWork[T]) -> T | Refusal:
+    def maintain[T](self, name: str, work: MaintenanceWork[T]) -> T | Refusal:
         """Run `work`, which may close the tenant `name`, in the process of this server that has the tenant."""
         if self.process and not check_journal_name(name) and (owner := self.process.tenants.assign_owner(name)):
             try:
@@ -187,7 +185,7 @@ async def _list_no_documents(tenant: Tenant) -> list[DocumentNode]:
     return []
 
 
-MaintenanceWork = Callable[[TenantAccess], T | Refusal]
+type MaintenanceWork[T] = Callable[[TenantAccess], T | Refusal]
 """Maintains a tenant. It can be pickled, because another process may have the tenant."""
 
 

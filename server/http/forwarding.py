@@ -9,7 +9,7 @@ import asyncio
 import math
 from collections.abc import AsyncGenerator, Awaitable, Callable, Mapping
 from contextlib import aclosing
-from typing import TYPE_CHECKING, NamedTuple, Protocol, TypeVar
+from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 import orjson
 import structlog
@@ -42,7 +42,6 @@ if TYPE_CHECKING:
     from server.http.http_protocol import HttpProtocol
     from server.http.node_client import NodeClient, NodeResponse
 
-T = TypeVar("T")
 
 log = structlog.get_logger("memql")
 

@@ -5,6 +5,7 @@ import shutil
 import tempfile
 import zlib
 from collections.abc import Iterator
+from compression import zstd
 from contextlib import ExitStack, contextmanager, suppress
 from functools import partial
 from pathlib import PurePosixPath
@@ -21,7 +22,7 @@ SIGNATURES = (b"PK\x03\x04", b"PK\x05\x06")
 
 _UTF8_FLAG = 0x800
 _CHUNK_BYTES = 1_048_576
-_DAMAGE_ERRORS = (BadZipFile, EOFError, OSError, ValueError, zlib.error, lzma.LZMAError, OverflowError)
+_DAMAGE_ERRORS = (BadZipFile, EOFError, OSError, ValueError, zlib.error, lzma.LZMAError, zstd.ZstdError, OverflowError)
 _INCOMPLETE = Problem("CUT_SHORT", "the .zip is incomplete", "", "download it again; nothing was read from it")
 _DAMAGED = Problem("DAMAGED_ZIP", "the .zip is damaged here", "", "download it again; nothing was read from this file")
 _UNSUPPORTED = Problem(

@@ -11,16 +11,16 @@ import lzma
 import struct
 import zlib
 from collections.abc import Iterator
+from compression import zstd
 from contextlib import contextmanager
 from typing import IO, TYPE_CHECKING, cast
-from zipfile import ZIP_BZIP2, ZIP_DEFLATED, ZIP_LZMA, ZIP_STORED, BadZipFile, ZipFile, ZipInfo
+from zipfile import ZIP_BZIP2, ZIP_DEFLATED, ZIP_LZMA, ZIP_STORED, ZIP_ZSTANDARD, BadZipFile, ZipFile, ZipInfo
 
 if TYPE_CHECKING:
     from _typeshed import WriteableBuffer
 
 MAX_DICTIONARY_BYTES = 256 << 20
 """Output that LZMA may keep in memory: four times as much as with its highest preset."""
-_ZIP_ZSTANDARD = 93
 _LZMA_HEADER = struct.Struct("<4xBI")
 """After a version and a length: three small parameters in one byte, and the size of the dictionary."""
 _MAX_LZMA_BITS = 4
@@ -45,10 +45,8 @@ def _decompress(packed: IO[bytes], info: ZipInfo) -> IO[bytes]:
         return bz2.BZ2File(packed)
     if info.compress_type == ZIP_LZMA:
         return lzma.LZMAFile(packed, format=lzma.FORMAT_RAW, filters=[_read_lzma_filter(packed, info.file_size)])
-    if info.compress_type == _ZIP_ZSTANDARD:
-        import pyarrow
-
-        return cast("IO[bytes]", pyarrow.input_stream(packed, compression="zstd"))
+    if info.compress_type == ZIP_ZSTANDARD:
+        return cast("IO[bytes]", zstd.ZstdFile(packed))
     raise NotImplementedError("unknown method")
 
 

@@ -13,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, suppress
 from dataclasses import dataclass
 from multiprocessing.connection import Connection
-from typing import Any, TypeVar
+from typing import Any
 
 import structlog
 
@@ -21,8 +21,6 @@ from engine.runtime.clock import Clock
 from server.config.settings import Settings
 from server.processes.credentials import ProcessCredentials
 from server.processes.tenants import ProcessTenants
-
-T = TypeVar("T")
 
 MAX_MESSAGE = 212_992
 """Bytes that a message may have. Linux accepts as many unless `net.core.wmem_max` is smaller."""
@@ -109,7 +107,7 @@ class ServerProcess:
             return False
         return True
 
-    def call(self, url: str, work: Callable[[Any], T], timeout: float | None = None) -> T:
+    def call[T](self, url: str, work: Callable[[Any], T], timeout: float | None = None) -> T:
         """Run `work`, which can be pickled, on the state of another process's application. Raises `ProcessEndedError`,
         also after `timeout` seconds."""
         own_end, other_end = socket.socketpair()
@@ -126,7 +124,7 @@ class ServerProcess:
                 raise ProcessEndedError from None
             return result
 
-    def call_others(self, work: Callable[[Any], T]) -> dict[int, T | None]:
+    def call_others[T](self, work: Callable[[Any], T]) -> dict[int, T | None]:
         """Run `work` like `call` in all other processes. Return the results by their numbers; None for those that do
         not respond."""
 

@@ -1,7 +1,7 @@
 """Read what all definitions of a file have, such as names and directives, and collect problems with their places."""
 
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Any, TypeVar
+from typing import Any
 
 from graphql import (
     DirectiveNode,
@@ -23,7 +23,6 @@ from server.typedefs.definitions import (
 )
 from server.typedefs.directives import ALTERNATIVES, DIRECTIVES, suggest_spelling
 
-D = TypeVar("D", bound=Definition)
 INVALID_TYPEDEFS = "INVALID_TYPEDEFS"
 UNSUPPORTED_DIRECTIVE = "UNSUPPORTED_DIRECTIVE"
 _MAX_MESSAGE_CHARACTERS = 300
@@ -108,7 +107,7 @@ class SourceReader:
         if not name.strip() or not name.isprintable():
             self._add_problem("a label, type or property is one line of text", self._span(node), "give such a name")
 
-    def _index(self, definitions: Iterable[D]) -> Mapping[str, D]:
+    def _index[D: Definition](self, definitions: Iterable[D]) -> Mapping[str, D]:
         by_name: dict[str, D] = {}
         for definition in definitions:
             if (first := by_name.setdefault(definition.name, definition)) is not definition:

@@ -9,7 +9,6 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextvars import Context
 from dataclasses import dataclass
-from typing import TypeVar
 
 import structlog
 
@@ -21,8 +20,6 @@ from memql.errors import Reason
 from server.webhooks.outbox import Outbox
 from server.webhooks.sender import DeliveryError, WebhookSender
 from server.webhooks.webhook import decode_webhooks
-
-T = TypeVar("T")
 
 log = structlog.get_logger("memql")
 
@@ -155,7 +152,7 @@ class WebhookDispatcher:
             await asyncio.sleep(_BATCH_SECONDS)
         return await feed.wait_for_records(webhook.position)
 
-    async def _run_on_tenant(self, name: str, work: Callable[[Tenant], T]) -> T:
+    async def _run_on_tenant[T](self, name: str, work: Callable[[Tenant], T]) -> T:
         def run() -> T:
             with self._registry.use(name, create=False) as tenant:
                 return work(unwrap(tenant))

@@ -1,8 +1,7 @@
 """Back up a tenant's directory, restore it, and read the files of its backup, without a server."""
 
+from compression import zstd
 from pathlib import Path
-
-import pyarrow
 
 from engine.database.backup.storage import BackupStorage
 from engine.database.backup.tenant_backup import TenantBackup, back_up_tenant
@@ -31,4 +30,4 @@ def restore(storage: BackupStorage, directory: Path, **end: int) -> RestoredJour
 def read_backup(storage):
     """Return the content of all files of records, also of those that no manifest names."""
     contents = (storage.read(name) for name in storage.list_files("tenants/default") if name.endswith(".records"))
-    return b"".join(pyarrow.input_stream(pyarrow.py_buffer(it), compression="zstd").read() for it in contents if it)
+    return b"".join(zstd.decompress(it) for it in contents if it)

@@ -1,8 +1,7 @@
 """A node of a cluster without threads: the test or benchmark decides when it does something."""
 
+from compression import zstd
 from pathlib import Path
-
-import pyarrow
 
 from engine.database.backup.storage import DirectoryStorage
 from engine.environment import Environment
@@ -68,6 +67,6 @@ def find_in_files(directory: Path, word: str) -> list[Path]:
     files = []
     for path, content in read_files(directory):
         is_compressed = path.suffix == ".records"
-        text = pyarrow.input_stream(pyarrow.py_buffer(content), compression="zstd").read() if is_compressed else content
+        text = zstd.decompress(content) if is_compressed else content
         files += [path] if word.encode() in text else []
     return files

@@ -4,6 +4,7 @@ position."""
 import random
 import threading
 from collections.abc import Callable
+from compression import zstd
 from pathlib import Path
 
 import pytest
@@ -44,11 +45,8 @@ def storage(request: pytest.FixtureRequest, tmp_path: Path) -> BackupStorage:
 
 def read_all(storage: BackupStorage) -> bytes:
     """Return the records of the backup, decompressed."""
-    import pyarrow
-
     names = [name for name in storage.list_files("tenants/t") if name.endswith(".records")]
-    streams = [pyarrow.input_stream(pyarrow.py_buffer(storage.read(name)), compression="zstd") for name in names]
-    return b"".join(stream.read() for stream in streams)
+    return b"".join(zstd.decompress(storage.read(name)) for name in names)
 
 
 def filler(size: int) -> Remember:

@@ -2,6 +2,7 @@
 
 import hashlib
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from compression import zstd
 
 from engine.database.backup.manifest import Manifest, Segment, read_manifest, refuse_newer_backup
 from engine.database.backup.storage import BackupStorage
@@ -57,10 +58,8 @@ def write_segment(
 ) -> tuple[Segment, int]:
     """Write a file with these records, compressed with Zstandard. Its name begins with the number of its manifest, and
     has a random suffix. Return its description and its size."""
-    import pyarrow
-
     first, last = records[0], records[-1]
-    content: bytes = pyarrow.Codec("zstd").compress(pack_records(records), asbytes=True)
+    content = zstd.compress(pack_records(records))
     file = f"{folder}/{number:08}.{first.position}-{last.position}.{suffix}.records"
     if not storage.create(file, content):
         raise AssertionError(f"{file} has a random name and exists")
@@ -74,8 +73,6 @@ def size_of(records: Sequence[StoredRecord]) -> int:
 
 def read_segment(storage: BackupStorage, segments: Sequence[Segment], index: int) -> Iterator[StoredRecord]:
     """Return the records of the segment with that index. The digest of its file is checked."""
-    import pyarrow
-
     segment = segments[index]
     content = storage.read(segment.file)
     if content is None:
@@ -83,8 +80,7 @@ def read_segment(storage: BackupStorage, segments: Sequence[Segment], index: int
     if hashlib.sha256(content).hexdigest() != segment.sha256:
         raise _damaged(storage, segment, "it is not as it was written")
     previous_hash = bytes.fromhex(segments[index - 1].hash) if index else GENESIS
-    with pyarrow.input_stream(pyarrow.py_buffer(content), compression="zstd") as stream:
-        return unpack_records(stream.read(), previous_hash)
+    return unpack_records(zstd.decompress(content), previous_hash)
 
 
 def read_segments(

@@ -11,7 +11,7 @@ from contextlib import ExitStack, closing, contextmanager, suppress
 from enum import Enum
 from functools import cache
 from pathlib import Path
-from typing import Self, TypeVar
+from typing import Self
 
 from engine.database.journal.commit_witness import CommitWitness
 from engine.database.journal.page_scrubber import PageScrubber
@@ -23,7 +23,6 @@ from engine.database.journal.record_rows import (
 from engine.model.record_format import GENESIS, RecordDamage, StoredRecord, weigh_record
 from engine.runtime.durable_files import sync_file, sync_handle
 
-T = TypeVar("T")
 FILE_VERSION = 11
 """Version of the file. One of an older version gets it with its next record: opening a journal reads only the last
 records, so the file itself has to tell a release that it can't read all of them."""

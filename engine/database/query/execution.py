@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 from itertools import islice, repeat
-from typing import Any, TypeVar
+from typing import Any
 
 import numpy as np
 
@@ -56,8 +56,6 @@ from memql.ir import Expression, Variable
 from memql.planner.operators import Operator, ReadTime
 from memql.types.comparison import Truth
 from memql.types.graph_values import Datum
-
-T = TypeVar("T")
 
 ROWS_PER_DEADLINE_CHECK = 64
 """Rows between two checks of the deadline: evaluating one expression can take milliseconds."""
@@ -169,7 +167,7 @@ class QueryExecution:
             chains, self.time_index(time), view.adjacency.column("root") if view.scope.history else None
         )
 
-    def operator_state(self, operator: Operator | ReadView, create: Callable[[], T], name: str = "") -> T:
+    def operator_state[T](self, operator: Operator | ReadView, create: Callable[[], T], name: str = "") -> T:
         """Return the state that an operator keeps for the whole query, even if a subplan runs it repeatedly. All
         operators share that of a view."""
         if (key := (id(operator), name)) not in self._operator_states:

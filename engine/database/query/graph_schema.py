@@ -10,7 +10,6 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 from itertools import product
-from typing import TypeVar
 
 import numpy as np
 
@@ -24,7 +23,6 @@ from memql.catalog.kinds import Kind, RelationKind
 from memql.types.plain_nodes import PLAIN_KIND, list_labels
 from memql.types.values import Value, type_of
 
-K = TypeVar("K")
 type Properties = set[tuple[str, str]]
 """Pairs of a name and a type. A name may have several types."""
 MAX_UNSAMPLED_ROWS = 100_000
@@ -151,7 +149,7 @@ class GraphSchema:
         self._has_sampled |= is_sampled
         return is_sampled
 
-    def _add(self, summaries: dict[K, Summary], keys: Iterable[K], count: int, properties: Properties) -> None:
+    def _add[K](self, summaries: dict[K, Summary], keys: Iterable[K], count: int, properties: Properties) -> None:
         for key in keys:
             self._execution.count(1 + len(properties))
             self._execution.hold_rows(key not in summaries)

@@ -6,7 +6,6 @@ Items are read in large batches when an expression first needs one, and cached f
 from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime
 from itertools import islice
-from typing import TypeVar
 
 import numpy as np
 
@@ -22,7 +21,6 @@ from memql.types.graph_values import Change, Node, Relation
 from memql.types.plain_nodes import PLAIN_KIND
 from memql.types.values import instant
 
-T = TypeVar("T")
 type ChangeKey = tuple[int, bool, type, int]
 """The read time and type of a version, whether its end is meant, and its number."""
 
@@ -71,7 +69,7 @@ class LazyGraph:
     def relations(self, rows: Numbers, time: int = 0) -> list[Relation | None]:
         return self._read(rows.tolist(), time, self._relations, self._read_relations)
 
-    def _read(
+    def _read[T](
         self,
         numbers: list[int],
         time: int,

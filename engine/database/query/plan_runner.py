@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import partial
 from itertools import chain
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 import numpy as np
 
@@ -56,8 +56,6 @@ from memql.planner import operators, traversal
 from memql.planner.operators import Operator
 from memql.types.expression_types import INTEGER
 from memql.types.graph_values import Datum
-
-T = TypeVar("T")
 
 MIN_SHARED_COUNT_ROWS = 256
 """Rows from which a subquery keeps its count for each node."""

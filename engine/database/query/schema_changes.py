@@ -2,7 +2,6 @@
 
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import TypeVar
 
 from engine.database.query.errors import locate_refusal
 from engine.database.query.result import QueryResult, result_columns
@@ -17,8 +16,6 @@ from memql.errors import Refusal
 from memql.explain.plan_tree import explain_query, plan_tree
 from memql.syntax import ast
 
-T = TypeVar("T")
-
 _INDEX_EFFECT = (
     "it makes no query faster: lookups by equal values build a hash index on first use anyway, and other conditions"
     " scan the nodes"
@@ -30,7 +27,7 @@ def change_schema(
 ) -> QueryResult:
     """Commit the change, or with EXPLAIN only check it. Raise `RefusedError` if it is refused."""
 
-    def accept(outcome: T | Refusal) -> T:
+    def accept[T](outcome: T | Refusal) -> T:
         return unwrap(locate_refusal(outcome, clause.span) if isinstance(outcome, Refusal) else outcome)
 
     command, statement = _create_command(clause), compiled.statement

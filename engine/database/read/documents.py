@@ -2,7 +2,7 @@
 
 import hashlib
 from collections.abc import Callable, Iterator, Sequence
-from typing import NamedTuple, TypeVar, cast
+from typing import NamedTuple, cast
 
 import numpy as np
 
@@ -12,8 +12,6 @@ from engine.model.documents import is_section, read_body, read_document_details,
 from engine.model.state import ItemState
 from memql.catalog.kinds import LINKS_TO
 from memql.types.values import Value
-
-T = TypeVar("T")
 
 _STREAMS_PER_READ = 500
 _ANALYSIS_BYTES_PER_STREAM = 800

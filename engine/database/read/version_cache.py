@@ -9,7 +9,7 @@ import threading
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from operator import itemgetter
-from typing import Any, TypeVar
+from typing import Any
 
 from cachetools import LRUCache
 
@@ -19,7 +19,6 @@ from engine.model.events import ItemRecorded
 from engine.model.record_format import Record
 from engine.model.state import NEVER, ItemState, RelationState, create_item_state
 
-V = TypeVar("V", ItemState, RelationState)
 type AnalysisKey = int | str | tuple[object, ...]
 """A version, an owner, or what identifies a result for the versions of any owners, such as the edges of a graph."""
 

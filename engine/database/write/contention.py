@@ -6,13 +6,10 @@ The third holds these back too, and so can't lose.
 
 import threading
 from collections.abc import Callable
-from typing import TypeVar
 
 from engine.database.write.committer import Committer
 from engine.model.record_format import Receipt
 from memql.errors import Refusal
-
-T = TypeVar("T")
 
 
 class Contention:
@@ -26,7 +23,7 @@ class Contention:
         self.exclusive_count = 0
         """Those of them that have held back all other writes for a third."""
 
-    def write(
+    def write[T](
         self, attempt: Callable[[bool], tuple[T, Receipt | Refusal | None]]
     ) -> tuple[T, Receipt | Refusal | None]:
         """Call `attempt` until nobody has changed what it has read, and return its last result. It returns a value with

@@ -1,7 +1,6 @@
 """The reads that steps of consolidation share: of stores that may be behind, and of the events before a batch."""
 
 from collections.abc import Callable, Iterator, Sequence
-from typing import TypeVar
 
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
@@ -11,8 +10,6 @@ from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from engine.runtime.turns import InTurns
 from memql.compiler import Store
-
-T = TypeVar("T")
 
 _MAX_STORE_WAIT_MS = 500
 """Longest time that one turn waits for a store, so that closing doesn't wait longer."""

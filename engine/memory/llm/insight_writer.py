@@ -10,9 +10,10 @@ from typing import Literal
 
 import structlog
 from cachetools import TTLCache
+from pydantic import BaseModel
 
 from engine.memory.llm.grounding import SourceWords
-from engine.memory.llm.language_model import LanguageModel, Prompt, R, Reply, write_prompt
+from engine.memory.llm.language_model import LanguageModel, Prompt, Reply, write_prompt
 from engine.memory.llm.usage import UsageBudget
 from engine.openai_api.failure import Failure
 from engine.runtime.clock import Clock
@@ -136,7 +137,7 @@ class InsightWriter:
             cited |= result[1]
         return "\n".join(lines), cited
 
-    def _summarize(self, prompt: Prompt[R], sources: Sequence[str], budget: UsageBudget) -> _Written:
+    def _summarize[R: BaseModel](self, prompt: Prompt[R], sources: Sequence[str], budget: UsageBudget) -> _Written:
         """The reply has two fields: the summary, and the numbers of its sources."""
         reply = self._complete(prompt, budget)
         if reply is None or isinstance(reply, Refusal):
@@ -144,7 +145,7 @@ class InsightWriter:
         summary, numbers = reply.model_dump().values()
         return self._check(prompt, summary, numbers, sources, MAX_SUMMARY_CHARACTERS)
 
-    def _check(
+    def _check[R: BaseModel](
         self, prompt: Prompt[R], text: str, numbers: Sequence[int], sources: Sequence[str], max_characters: int
     ) -> tuple[str, set[int]] | None:
         """Return a text of the model in one line with the indexes of the sources that it cites, or reject it."""
@@ -159,7 +160,7 @@ class InsightWriter:
             return text, cited
         return None
 
-    def _complete(self, prompt: Prompt[R], budget: UsageBudget) -> R | Refusal | None:
+    def _complete[R: BaseModel](self, prompt: Prompt[R], budget: UsageBudget) -> R | Refusal | None:
         with self._lock:
             if _hash(prompt) in self._failures:
                 return None
@@ -171,7 +172,7 @@ class InsightWriter:
         self._reject(prompt, str(reply.problem))
         return None
 
-    def _reject(self, prompt: Prompt[R], reason: str) -> None:
+    def _reject[R: BaseModel](self, prompt: Prompt[R], reason: str) -> None:
         log.warning("insight not written", problem=reason)
         with self._lock:
             self._failures[_hash(prompt)] = True
@@ -186,5 +187,5 @@ def _number_messages(messages: Sequence[tuple[str, str]]) -> object:
     return {"messages": [{"number": number, "speaker": speaker, "text": text} for number, (speaker, text) in numbered]}
 
 
-def _hash(prompt: Prompt[R]) -> bytes:
+def _hash[R: BaseModel](prompt: Prompt[R]) -> bytes:
     return sha256((prompt.instructions + prompt.data).encode()).digest()

@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import Any, Literal, TypeVar
+from typing import Any, Literal
 
 import orjson
 import structlog
@@ -30,7 +30,6 @@ from memql.text.cleaning import clean_json, clean_text
 
 log = structlog.get_logger(__name__)
 
-R = TypeVar("R", bound=BaseModel)
 
 BYTES_PER_TOKEN = 3
 """For a conservative estimate of the input: English has 4 to 5 bytes a token, Chinese 3."""
@@ -158,7 +157,7 @@ class LanguageModel:
             "segment", options.calls_per_segment, options.tokens_per_segment, parent or self.daily_budget
         )
 
-    def complete(self, prompt: Prompt[R], budget: UsageBudget) -> R | Failure:
+    def complete[R: BaseModel](self, prompt: Prompt[R], budget: UsageBudget) -> R | Failure:
         """Return the reply to a prompt. A failure is the fault of the text if the API answers a probe meanwhile."""
         prompt = replace(prompt, instructions=clean_text(prompt.instructions).text, data=clean_json(prompt.data))
         result = self._complete(prompt, budget)
@@ -180,7 +179,7 @@ class LanguageModel:
         result = self._send(_BLANK_PROBE, self._dialect, self.daily_budget, is_probe=True, is_blank=True)
         return isinstance(result, _Completion)
 
-    def _complete(self, prompt: Prompt[R], budget: UsageBudget) -> R | Failure:
+    def _complete[R: BaseModel](self, prompt: Prompt[R], budget: UsageBudget) -> R | Failure:
         dialect = self._dialect
         result = self._client.retry(partial(self._call, prompt, dialect, budget))
         if not isinstance(result, Failure) or not (result.problem.code in _UNCLEAR_CODES or result.is_forbidden):
@@ -203,7 +202,7 @@ class LanguageModel:
         self._dialect = accepted_dialect
         return self._client.retry(partial(self._call, prompt, accepted_dialect, budget))
 
-    def _find_dialect(self, prompt: Prompt[R], budget: UsageBudget) -> Dialect | Failure:
+    def _find_dialect[R: BaseModel](self, prompt: Prompt[R], budget: UsageBudget) -> Dialect | Failure:
         """Return the dialect in which the server accepts a short text, or the failure if it accepts none. The probes
         have the prompt's instructions and schema, which a tenant may have written, so they are not blank."""
         padding = _write_padding(self._measure_probe_data(prompt))
@@ -215,7 +214,7 @@ class LanguageModel:
 
         return DialectSearch(send_probe).find(self._dialect)
 
-    def _measure_probe_data(self, prompt: Prompt[R]) -> int:
+    def _measure_probe_data[R: BaseModel](self, prompt: Prompt[R]) -> int:
         """Return the bytes that stand for the data in a probe.
 
         Servers such as vLLM reject a call if its input plus the limit of its output exceed their context. A probe that
@@ -225,7 +224,7 @@ class LanguageModel:
 
     # One call
 
-    def _call(self, prompt: Prompt[R], dialect: Dialect, budget: UsageBudget) -> R | Failure:
+    def _call[R: BaseModel](self, prompt: Prompt[R], dialect: Dialect, budget: UsageBudget) -> R | Failure:
         with tracing.trace_model("chat", self.name, is_remote=True):
             completion = self._send(prompt, dialect, budget)
         if isinstance(completion, Failure):
@@ -252,7 +251,7 @@ class LanguageModel:
             with self._queue_lock:
                 self._calls_in_flight -= 1
 
-    def _send(
+    def _send[R: BaseModel](
         self,
         prompt: Prompt[R],
         dialect: Dialect,

@@ -4,7 +4,6 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from datetime import time
 from fractions import Fraction
-from typing import TypeVar
 
 from engine.memory.llm.evidence import Evidence, Quotation, spell_dates
 from engine.memory.llm.fact_reply import AmountReply, FactsReply, PlanReply, TargetReply
@@ -25,9 +24,6 @@ from memql.errors import Problem
 _MAX_UNIT_CHARACTERS, _MAX_OCCASION_CHARACTERS, _MAX_YEARS = 20, 40, 100
 _MAX_PARTS, _ROUNDING = 8, 0.004
 """A share of 0.33 means a third."""
-
-Entry = TypeVar("Entry")
-Reply = TypeVar("Reply", AmountReply, PlanReply)
 
 
 class EntryReader:
@@ -54,7 +50,7 @@ class EntryReader:
                     _select(plans, id_, is_read="plans" in parts),
                 )
 
-    def _read_entry(
+    def _read_entry[Reply: (AmountReply, PlanReply), Entry](
         self, reply: Reply, kind: str, read: Callable[[Reply, Quotation], Entry]
     ) -> tuple[str | None, Entry | None]:
         """Return an entry with the id of its event, or note why it is rejected. Nobody knows which event a wrong

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Mapping
 from enum import StrEnum, auto
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 import numpy as np
 from numpy.typing import NDArray
@@ -90,8 +90,6 @@ COLUMNS: Mapping[Label, int] = {label: column for column, label in enumerate(LAB
 SUBJECT_COLUMNS = slice(len(Act), len(Act) + len(Subject))
 
 type Probabilities = NDArray[np.float32]
-P = TypeVar("P", bound=float | NDArray[np.floating])
-L = TypeVar("L", bound=Label)
 
 
 def to_signal[P: float | NDArray[np.floating]](probability: P) -> P:
@@ -136,6 +134,6 @@ class Labels:
     def shares_subject(self, other: Labels) -> bool:
         return self.match_subjects(other) >= MIN_PROBABILITY**2
 
-    def select(self, labels: Iterable[L]) -> dict[L, float]:
+    def select[L: Label](self, labels: Iterable[L]) -> dict[L, float]:
         """Return those of these labels that the sentence has, with their probabilities, the likeliest first."""
         return {each: self[each] for each in sorted(filter(self.__contains__, labels), key=lambda each: -self[each])}

@@ -22,8 +22,6 @@ If `is_temporary` is true, the same request may succeed later. The client has th
 have written something twice.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any

@@ -1,7 +1,5 @@
 """Asynchronous interfaces for the execution of MemQL statements."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Callable, Mapping, Sequence
 from typing import Any, Protocol
 

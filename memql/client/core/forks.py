@@ -3,8 +3,6 @@
 A fork is noticed by the ID of the process, since servers that fork in C, such as uWSGI, may not run Python's hooks.
 """
 
-from __future__ import annotations
-
 import asyncio
 import copy
 import os

@@ -1,7 +1,5 @@
 """Asynchronous execution of MemQL statements by a server, over HTTP."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import AsyncGenerator, Mapping, Sequence
 from typing import Any

@@ -1,7 +1,5 @@
 """GraphQL over HTTP without the connection: documents, retries, and the parsing of responses and event streams."""
 
-from __future__ import annotations
-
 import json
 import os
 import random

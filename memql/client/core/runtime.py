@@ -1,7 +1,5 @@
 """Values of MemQL statements: conversion from and to JSON, and the changes of live queries."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass

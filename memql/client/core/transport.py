@@ -1,7 +1,5 @@
 """Asynchronous requests over HTTP, with retries, and subscriptions that resume after a lost connection."""
 
-from __future__ import annotations
-
 import asyncio
 import copy
 import os

@@ -1,8 +1,6 @@
 # Generated from transport.py by tests/client/test_sync_modules.py. Do not edit.
 """Synchronous requests over HTTP, with retries, and subscriptions that resume after a lost connection."""
 
-from __future__ import annotations
-
 import copy
 import os
 import time

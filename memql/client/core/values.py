@@ -3,8 +3,6 @@
 An omitted value is not null: a field that is `UNSET` is not sent, and one that is `None` is sent as null.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable, Mapping, Sequence
 from datetime import date, datetime, time

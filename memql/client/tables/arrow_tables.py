@@ -1,7 +1,5 @@
 """Read a table of Arrow, or a Parquet file."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from typing import Any
 

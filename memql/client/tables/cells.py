@@ -1,7 +1,5 @@
 """The cells of a table, as every reader returns them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Any

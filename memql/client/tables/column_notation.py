@@ -4,8 +4,6 @@ A column's own cells and type come first. What they leave open follows the other
 What is still open is refused when the cells are converted.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Find the field of each column of a table, and the fields that identify a row."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """Read a table from text, whatever its encoding and delimiter."""
 
-from __future__ import annotations
-
 import csv
 import io
 import json

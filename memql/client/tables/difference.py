@@ -1,19 +1,15 @@
 """Compare the rows of a table with stored nodes or relations: which are new, which differ, and which are missing."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
-from typing import Any, TypeVar
+from typing import Any
 
 from .fields import Field
 from .results import TableChange, refuse
 from .rows import Rows, quote_key
 from .steps import Step
 from .stored import Link, Node
-
-Stored = TypeVar("Stored", Node, Link)
 
 
 class Difference[Stored: (Node, Link)](ABC):

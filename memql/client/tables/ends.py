@@ -1,7 +1,5 @@
 """Find the nodes that foreign keys name, and check the fields that lead to a single node."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from typing import Any

@@ -1,7 +1,5 @@
 """The fields of a tenant's types, as the server describes them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """Tell the table in a file or a sheet from its title, further rows of its header, its totals and its notes."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """The writes that make the relations of a field equal to a link table."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Split a cell into the members of a list, as people and programs write one."""
 
-from __future__ import annotations
-
 import ast
 import json
 import re

@@ -1,7 +1,5 @@
 """The writes that make the nodes of a type, and the relations of their foreign keys, equal to a table."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import replace

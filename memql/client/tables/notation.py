@@ -3,8 +3,6 @@
 The functions raise `ValueError` for a text that isn't what they read, and `CellError` where there is more to say.
 """
 
-from __future__ import annotations
-
 import re
 from contextlib import suppress
 from datetime import date, datetime, time

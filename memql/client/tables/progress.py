@@ -1,7 +1,5 @@
 """Report how many of a sync's changes are written."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 

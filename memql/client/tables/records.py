@@ -1,7 +1,5 @@
 """Read a table from a cursor, or from rows that have the names of their columns."""
 
-from __future__ import annotations
-
 import dataclasses
 import inspect
 from collections import Counter

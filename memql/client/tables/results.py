@@ -1,7 +1,5 @@
 """What the sync of a table returns, and what it raises."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """A table whose cells are converted and checked, as far as that needs none of the stored nodes."""
 
-from __future__ import annotations
-
 import math
 import uuid
 from collections.abc import Sequence

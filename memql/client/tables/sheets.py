@@ -1,7 +1,5 @@
 """Read the table in one sheet of a workbook. Importing this module needs openpyxl and defusedxml."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Choose the reader for a file, a data frame, a cursor or any rows."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 from typing import Any

@@ -3,8 +3,6 @@
 In those that read, `$owner` has the nodes of private types, unless the table covers `all_owners`.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Sequence
 

@@ -1,7 +1,5 @@
 """The writes of a sync, and their division into batches."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The nodes and relations that a sync has read, and the journals that have them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any

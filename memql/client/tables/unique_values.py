@@ -3,8 +3,6 @@
 The server checks a batch against what is stored. It can't know what the other batches will take or free.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence, Set
 from typing import Any

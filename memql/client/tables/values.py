@@ -1,7 +1,5 @@
 """Convert a cell to the value of a field. All spellings of one value give equal results."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Callable, Mapping

@@ -1,7 +1,5 @@
 """Open an XLSX workbook by openpyxl, and choose the sheet that has the table."""
 
-from __future__ import annotations
-
 import io
 import re
 import warnings

@@ -6,7 +6,7 @@ that is too large: actions raise `InvalidSyntaxError` for them, which the parser
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from typing import Any, TypeVar
+from typing import Any
 
 from memql.errors import Problem, Span
 from memql.syntax import ast
@@ -17,7 +17,6 @@ RuleResult = Any
 Action = Callable[[list[RuleResult], Span], RuleResult]
 ACTIONS: dict[str, Action] = {}
 LABELS = (ast.Label, ast.AnyLabel, ast.LabelNegation, ast.LabelOperation)
-T = TypeVar("T")
 
 
 class InvalidSyntaxError(Exception):

@@ -3,7 +3,7 @@
 import asyncio
 import sys
 from collections.abc import Awaitable, Mapping
-from typing import Any, TypeVar
+from typing import Any
 
 from rich.console import Console
 from rich.text import Text
@@ -11,8 +11,6 @@ from rich.text import Text
 from memql.errors import Refusal
 from server.cli.connection import Client
 from server.cli.output import print_note
-
-T = TypeVar("T")
 
 PROGRESS_QUERY = "{ documentProgress { sections sectionsWithoutVectors unreadSections secondsLeft problem } }"
 TERMINAL_SECONDS = 1.0

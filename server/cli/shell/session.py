@@ -4,7 +4,7 @@ import asyncio
 from collections.abc import Awaitable
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from engine.runtime.clock import Clock
 from memql.catalog.catalog import Catalog
@@ -22,8 +22,6 @@ from server.cli.scripts.source import ScriptError, SourceText
 from server.cli.scripts.splitting import is_script
 from server.cli.shell.screen import page_output, print_query_error, print_refusal
 from server.cli.statement_results import print_result, run_statement
-
-T = TypeVar("T")
 
 CATALOG_SECONDS = 30.0
 """How long to use the tenant's catalog before loading it again: others may change it meanwhile."""
@@ -122,7 +120,7 @@ class Session:
         self.catalog = catalog
         return None
 
-    async def run_interruptible(self, work: Awaitable[T]) -> T | None:
+    async def run_interruptible[T](self, work: Awaitable[T]) -> T | None:
         """Return the result of `work`, or None if Ctrl-C interrupted it. Only the work is cancelled, not the shell."""
         task = asyncio.ensure_future(work)
         self._task = task

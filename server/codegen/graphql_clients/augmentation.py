@@ -7,7 +7,6 @@
 
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
-from typing import TypeVar
 
 from graphql import (
     ArgumentNode,
@@ -50,7 +49,6 @@ from server.codegen.graphql_clients.operations import Operations
 from server.codegen.graphql_clients.selections import TYPENAME, Selection, SelectionReader
 from server.codegen.naming import unused_name
 
-D = TypeVar("D", bound=Node)
 KeyPaths = list[tuple[str, ...]]
 KEY, CURSOR, AFTER = "idempotencyKey", "cursor", "after"
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import Any, TypeVar
+from typing import Any
 
 from engine.database.query.plan_runner import run_or_refuse
 from engine.database.query.queries import QueryRequest, compile_cached, execute, open_result
@@ -26,7 +26,6 @@ from server.graphql.types.errors import RefusalError
 from server.typedefs.computed import CALLER, check_value, join_rows, restate_refusal
 from server.typedefs.definitions import OwnField, TypeDefinitions
 
-T = TypeVar("T")
 RESULT_UNAVAILABLE = "RESULT_UNAVAILABLE"
 
 
@@ -58,7 +57,7 @@ class OwnCall:
     def writer(self) -> Principal:
         return replace(self.reader, operation=self.field.name, writes_as_staff=self.field.writes_as_staff)
 
-    async def read(
+    async def read[T](
         self, build: Callable[[ResponseBuilder, Any], T], options: ReadOptions, stores: Iterable[Store] = ()
     ) -> T:
         """Return what `build` makes of the value of a query, in the same view. Raise `RefusedError` or
@@ -75,7 +74,7 @@ class OwnCall:
 
         return await self._read(read, options, {*stores, *compiled.required_stores})
 
-    async def write(
+    async def write[T](
         self, build: Callable[[ResponseBuilder, Any], T], key: str | None, stores: Iterable[Store] = ()
     ) -> T:
         """Run a mutation with an idempotency key, and return what `build` makes of its value just afterwards. Raise
@@ -92,7 +91,7 @@ class OwnCall:
             message = f"`{self.field.name}` was written, but its result can't be read: {error.message}"
             raise RefusedError(unavailable(RESULT_UNAVAILABLE, message, "don't repeat it, but query")) from error
 
-    async def _read(self, build: Callable[[ResponseBuilder], T], options: ReadOptions, stores: Iterable[Store]) -> T:
+    async def _read[T](self, build: Callable[[ResponseBuilder], T], options: ReadOptions, stores: Iterable[Store]) -> T:
         def read(builder: ResponseBuilder) -> T:
             return unwrap(run_or_refuse(lambda: build(builder)))
 

@@ -8,7 +8,7 @@ A cursor doesn't hold the row's sort values, since these may be a whole text.
 """
 
 from collections.abc import Sequence
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from engine.database.journal.feed import RECORD_END
 from engine.database.live.delivery_queue import Cursor as LiveCursor
@@ -41,8 +41,6 @@ class ExportCursor(NamedTuple):
     position: int
     after: int
 
-
-Cursor = TypeVar("Cursor", PageCursor, ChangeCursor, ExportCursor, LiveCursor)
 
 _PREFIXES: dict[type, str] = {PageCursor: "p1", ChangeCursor: "c1", ExportCursor: "e1", LiveCursor: "l1"}
 """The kind of each cursor, and the version of its format."""

@@ -6,7 +6,7 @@ A document is identified by its node in memory: the cache of parsed documents re
 import weakref
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from types import NoneType
-from typing import Any, TypeVar
+from typing import Any
 
 from graphql import (
     FragmentDefinitionNode,
@@ -17,8 +17,6 @@ from graphql import (
     SelectionSetNode,
     VariableNode,
 )
-
-T = TypeVar("T")
 
 MAX_VARIANTS = 16
 """Variants that are cached for one operation, by the values of its conditions (`@skip`, `@include`). Clients use few of

@@ -6,7 +6,7 @@ return the same value, and that valid arguments do not change it.
 
 from abc import abstractmethod
 from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import Any
 
 from graphql import GraphQLError
 
@@ -19,10 +19,8 @@ what stands behind the object in an expression that does, such as `state.kind`."
 SHARED = {"shared": True}
 """Metadata of a field whose value many objects have in common; the response for it is built once for all of them."""
 
-R = TypeVar("R", bound=Callable[..., Any])
 
-
-def read_as(reader: FieldReader) -> Callable[[R], R]:
+def read_as[R: Callable[..., Any]](reader: FieldReader) -> Callable[[R], R]:
     """Declare how a field is read without calling its resolver."""
 
     def decorate(resolver: R) -> R:

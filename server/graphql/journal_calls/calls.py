@@ -4,14 +4,12 @@ import asyncio
 from collections.abc import Awaitable, Callable, Iterable, Mapping
 from contextlib import nullcontext
 from dataclasses import dataclass
-from typing import Any, TypeVar
+from typing import Any
 
 from engine.model.principal import Principal
 from engine.tenant.tenant import Tenant
 from memql.catalog.partitions import HOME, Partition, PartitionMap
 from server.graphql.context import Context
-
-T = TypeVar("T")
 
 _CONCURRENT_PARTS = 16
 

@@ -4,7 +4,7 @@ import asyncio
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import fields, replace
-from typing import Any, TypeVar
+from typing import Any
 
 from engine.memory.lifecycle.revision.backfill import list_next_events
 from engine.tenant.tenant import Tenant
@@ -15,8 +15,6 @@ from server.graphql.merging.root_field import Answer, RootField, check_answers
 from server.graphql.queries.analytics.types import Analytics
 from server.graphql.queries.catalog import selects_only_settings
 from server.graphql.queries.users import UserList
-
-T = TypeVar("T")
 
 _MAX_SKIP = 2**31 - 1
 _RETENTION_RUN_SECONDS = 60

@@ -1,7 +1,6 @@
 """The field `accounts`: the people of a tenant who sign in with a password, for its administrators."""
 
 from collections.abc import Callable
-from typing import TypeVar
 
 import strawberry
 
@@ -13,8 +12,6 @@ from server.graphql.queries.keys import RoleName
 from server.graphql.types.errors import RefusalError
 from server.graphql.types.fields import field
 from server.graphql.types.scalars import Timestamp
-
-T = TypeVar("T")
 
 NO_ACCOUNTS = unavailable("NO_ACCOUNTS", "this server has no accounts", "ask its operator for access")
 

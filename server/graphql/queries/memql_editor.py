@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 from enum import Enum
-from typing import Annotated, TypeVar
+from typing import Annotated
 
 import strawberry
 
@@ -16,8 +16,6 @@ from server.graphql.context import ResolverInfo
 from server.graphql.types.errors import RefusalError
 from server.graphql.types.fields import field
 from server.graphql.types.scalars import member
-
-T = TypeVar("T")
 
 OFFSET_UNIT = "in Unicode code points, starting at 0 (an emoji counts as 1, not as 2 as in UTF-16)"
 

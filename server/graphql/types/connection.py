@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 from enum import Enum
-from typing import Annotated, Any, TypeVar
+from typing import Annotated, Any
 
 import strawberry
 from strawberry import Private
@@ -14,8 +14,6 @@ from server.graphql.types.fields import ResolverInfo, field, read_loaded_field, 
 from server.graphql.types.nodes import Item
 from server.graphql.types.paging import PageInfo
 from server.graphql.types.scalars import Position, Timestamp, member
-
-T = TypeVar("T", bound=Item)
 
 
 @strawberry.enum(

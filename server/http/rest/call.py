@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 from functools import cache
-from typing import Any, TypeVar
+from typing import Any
 
 import httpx
 import orjson
@@ -19,8 +19,6 @@ from server.auth.end_users import PRINCIPAL_HEADER, check_name, read_principal
 from server.auth.identity import Identity, Role
 from server.http.inner_requests import send_for_caller
 from server.http.rest.errors import RestError, refuse
-
-T = TypeVar("T")
 
 
 class _State(SharedState):
@@ -46,7 +44,7 @@ class _Connection(AsyncConnection):
         self._own_state.waits_for_memories = False
         return await super().read(document, variables)
 
-    async def _execute(self, document: Document, variables: dict[str, Any], parse: Callable[[Any], T]) -> T:
+    async def _execute[T](self, document: Document, variables: dict[str, Any], parse: Callable[[Any], T]) -> T:
         call, headers = self._call, {"accept": JSON_TYPES, **self._identity_headers}
         content = document.encode(variables, self.position)
         response = await send_for_caller(call.graphql, call.request.scope, content, headers, call.receive)

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterator
 from contextlib import suppress
-from typing import Annotated, Any, TypeVar
+from typing import Annotated, Any
 
 from pydantic import AfterValidator, BaseModel, ConfigDict, Field, JsonValue, StrictBool, WithJsonSchema
 
@@ -10,8 +10,6 @@ from memql.client.core.errors import Problem
 from memql.client.messages import read_messages
 from memql.client.variables import to_filter
 from server.auth.end_users import check_name
-
-T = TypeVar("T")
 
 
 class Input(BaseModel):

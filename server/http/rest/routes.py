@@ -4,7 +4,7 @@ import inspect
 import re
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, field
-from typing import Any, TypeVar
+from typing import Any
 
 from pydantic import BaseModel
 from pydantic.json_schema import models_json_schema
@@ -13,8 +13,6 @@ from starlette.routing import compile_path
 from server.http.rest.call import Call
 from server.http.rest.errors import Errors
 from server.http.rest.fields import Input
-
-Handler = TypeVar("Handler", bound=Callable[[Call, Any], Awaitable[BaseModel]])
 
 _ERRORS = {
     "400": "The request is invalid, or exceeds a limit.", "401": "The key is missing or invalid.",
@@ -46,7 +44,7 @@ class Routes:
     description: str
     entries: list[Route] = field(default_factory=list)
 
-    def add(
+    def add[Handler: Callable[[Call, Any], Awaitable[BaseModel]]](
         self, *addresses: str, has_body: bool = False, deletes: bool = False, **places: str
     ) -> Callable[[Handler], Handler]:
         """Return a decorator that adds a handler under `addresses` such as `GET /api/tasks`."""

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext
 from functools import partial
 from random import Random
-from typing import Any, TypeVar
+from typing import Any
 
 from engine.database.backup.storage import StorageError
 from memql.errors import unavailable
@@ -13,8 +13,6 @@ from tests.cluster.etcd_twin import EtcdTwin
 from tests.cluster.simulator.scheduler import Process, Reply, Scheduler
 
 _ETCD_TIMEOUT_SECONDS = 1.5
-
-T = TypeVar("T")
 
 
 class SimulatedClock:
@@ -79,7 +77,7 @@ class Network:
     def revoke_lease(self, lease: int) -> None:
         self._call(partial(self._twin.revoke_lease, lease))
 
-    def call_storage(self, request: Callable[[], T]) -> T:
+    def call_storage[T](self, request: Callable[[], T]) -> T:
         """Send a request to the archive."""
         if self._draw() < self.stalled_share:
             self._scheduler.sleep(self._random.uniform(0.5, 4))

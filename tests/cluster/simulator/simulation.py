@@ -11,6 +11,7 @@ import sqlite3
 import tempfile
 from collections import Counter
 from collections.abc import Iterator, Mapping
+from compression import zstd
 from contextlib import closing, nullcontext
 from functools import partial
 from itertools import chain
@@ -18,8 +19,6 @@ from pathlib import Path
 from random import Random
 from typing import Any, cast
 from unittest.mock import patch
-
-import pyarrow
 
 from engine.database.backup.manifest import SUFFIX, tenant_folder
 from engine.database.journal.journal import read_last_record
@@ -181,7 +180,7 @@ class Simulation:
     def _read_file(self, name: str) -> bytes:
         """Return a file of the archive, decompressed."""
         data = self.storage.files[name]
-        return pyarrow.input_stream(pyarrow.py_buffer(data), "zstd").read() if name.endswith(".records") else data
+        return zstd.decompress(data) if name.endswith(".records") else data
 
     def _cause_fault(self) -> None:
         node, random = self.random.choice(self.nodes), self.random

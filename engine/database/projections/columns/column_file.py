@@ -13,15 +13,13 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from itertools import pairwise
 from pathlib import Path
-from typing import Any, BinaryIO, TypeVar
+from typing import Any, BinaryIO
 
 import numpy as np
 import orjson
 
 from engine.database.projections.columns.properties import IDS, PropertyColumn, find_source_property
 from engine.database.projections.columns.version_columns import Columns
-
-T = TypeVar("T")
 
 FOLDER_NAME = "properties"
 SEGMENT_VERSIONS = 8_192
@@ -142,7 +140,7 @@ class ColumnFiles:
                 self._segments = remaining
                 self.version_count -= len(segment.versions)
 
-    def _read(self, first: int, read: Callable[[BinaryIO, dict[str, Any]], T]) -> T | None:
+    def _read[T](self, first: int, read: Callable[[BinaryIO, dict[str, Any]], T]) -> T | None:
         """Return what `read` returns for an open file and its header. If that cannot be used, delete it."""
         with suppress(OSError, ValueError, LookupError, struct.error), self._locate(first).open("rb") as source:
             source.seek(-_TRAILER.size, 2)

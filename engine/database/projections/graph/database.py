@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 from importlib import metadata
 from pathlib import Path
 from threading import Condition
-from typing import Any, TypeVar
+from typing import Any
 
 from engine.database.projections.graph import cypher
 from engine.database.projections.graph.allocator import zero_new_memory
@@ -22,8 +22,6 @@ from engine.database.projections.machine import find_page_size_problem
 from engine.graph_engines import GraphEngine
 from engine.limits import Limits
 from engine.runtime.cancellation import current_cancellation
-
-T = TypeVar("T")
 
 _QUERY_THREADS = 2
 """Threads of one query. More gain little on short reads, and every tenant has its own."""
@@ -250,7 +248,7 @@ class GraphFile:
 
     # Reads, by any thread
 
-    def read(
+    def read[T](
         self, statement: str, parameters: Mapping[str, object], deadline_ms: int, convert: Callable[[Any], T], *,
         waits: bool,
     ) -> T:  # fmt: skip

@@ -9,15 +9,13 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
-from typing import BinaryIO, NamedTuple, TypeVar
+from typing import BinaryIO, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
 from tantivy import Searcher
 
 from engine.database.projections.texts.documents import DenseIds, DocumentNumbers, Scores, read_numbers, read_pages
-
-Trait = TypeVar("Trait", np.int8, np.int32)
 
 _MAX_PERCENT = 100
 CHECKPOINT_FILE = "statistics-2.arrays"

@@ -10,7 +10,6 @@ import threading
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from pathlib import Path
-from typing import TypeVar
 
 import numpy as np
 from numpy.typing import NDArray
@@ -30,8 +29,6 @@ MIN_INDEXED_DISK_ROWS = 20_000
 """Rows from which the index pays off if they have to be mapped first, because their space exceeds the memory."""
 
 _NO_IDS: DenseIds = np.empty(0, np.int64)
-
-Scalar = TypeVar("Scalar", bound=np.generic)
 
 
 class _GrowingArray[Scalar: np.generic]:

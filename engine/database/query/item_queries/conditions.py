@@ -6,7 +6,7 @@ MemQL's own operators do the work, so that values, nulls and ties behave as in a
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Any, Literal, TypeVar
+from typing import Any, Literal
 
 import numpy as np
 
@@ -31,8 +31,6 @@ from memql.planner.lowering import add_filter
 from memql.syntax import ast
 from memql.types.comparison import sort_key
 from memql.types.values import FOREVER, micros
-
-T = TypeVar("T")
 
 ITEM = "item"
 """The variable that expressions use for the item."""

@@ -9,7 +9,7 @@ from engine.database.query.execution import QueryExecution
 from engine.database.query.expression_traits import analyze_expression
 from engine.database.query.updates import values
 from engine.database.query.updates.defaults import DefaultFiller
-from engine.database.query.updates.draft_graph import DraftGraph, E
+from engine.database.query.updates.draft_graph import DraftGraph
 from engine.database.query.updates.merge import Bindings, MergeInput, PatternMatcher
 from engine.model.write_budget import WriteBudget
 from memql.errors import Span
@@ -87,7 +87,7 @@ class ClauseRunner:
         value = expression and self._evaluate(expression, row, (dict, Node, Relation), "properties are a map")
         return value.properties if isinstance(value, Node | Relation) else value or {}
 
-    def _find_writable(self, entity: E, span: Span) -> E:
+    def _find_writable[E: (Node, Relation)](self, entity: E, span: Span) -> E:
         current = self._graph.find_current(entity)
         if current is None or current.is_deleted:
             raise query_error(

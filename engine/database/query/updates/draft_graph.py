@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from copy import copy
 from dataclasses import dataclass, replace
 from datetime import datetime
-from typing import Any, TypeVar
+from typing import Any
 from weakref import WeakValueDictionary
 
 import numpy as np
@@ -26,7 +26,6 @@ from memql.types.plain_nodes import PLAIN_KIND
 from memql.types.values import FOREVER
 
 Entity = Node | Relation
-E = TypeVar("E", Node, Relation)
 
 
 @dataclass(slots=True)
@@ -159,7 +158,7 @@ class DraftGraph(LazyGraph):
             self.stored, _read_states(nodes), _read_states(relations), _find_deleted(nodes), _find_deleted(relations)
         )
 
-    def find_current(self, entity: E) -> E | None:
+    def find_current[E: (Node, Relation)](self, entity: E) -> E | None:
         """Return the object for a version of any time; None if the node or relation is no longer visible."""
         if isinstance(entity, Node):
             if self._held_nodes.get(entity.state.dense) is entity or self.new_nodes.get(entity.state.dense) is entity:

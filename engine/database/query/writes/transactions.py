@@ -5,7 +5,6 @@ A refused batch has written nothing, so one that exceeds a limit is halved and t
 
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
-from typing import TypeVar
 
 from engine.database.query.errors import add_hint
 from engine.database.query.plan_runner import run_or_refuse
@@ -23,8 +22,6 @@ from engine.database.read.read_view import ReadView
 from engine.model.write_budget import WriteBudget
 from engine.runtime.refusals import RefusedError, unwrap
 from memql.errors import Reason, Refusal, conflict
-
-T = TypeVar("T")
 
 
 def preview_transactions(statement: WriteStatement, view: ReadView) -> QueryResult:

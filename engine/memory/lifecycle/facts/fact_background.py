@@ -5,7 +5,6 @@ from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
 from itertools import zip_longest
-from typing import TypeVar
 
 import numpy as np
 
@@ -43,8 +42,6 @@ _MAX_CHARACTERS = 1_000
 """Length up to which a fact is shown, and to which an event is embedded."""
 _SIMILAR_MEMORIES, _MAX_ALIASES = 8, 5
 """Memories whose facts are candidates for each event, and other names that are shown for each entity."""
-
-Known = TypeVar("Known")
 
 
 def read_instructions(view: ReadView) -> Background:

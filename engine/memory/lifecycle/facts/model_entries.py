@@ -8,7 +8,6 @@ import re
 from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import suppress
 from datetime import datetime
-from typing import TypeVar
 
 import numpy as np
 
@@ -55,9 +54,6 @@ from memql.types.values import micros
 
 _WORD = re.compile(r"\b\w")
 _TRACKING_MS = 10_000
-
-Entry = TypeVar("Entry", AmountEntry, PlanEntry)
-Detail = TypeVar("Detail")
 
 
 def read_known_plans(view: ReadView, key: GroupKey, events: Sequence[ItemState]) -> Iterator[KnownPlan]:
@@ -171,7 +167,9 @@ class _Planner:
             amounts=tuple(amounts) if replaces_amounts else None, plans=tuple(plans) if replaces_plans else None
         )
 
-    def _link(self, turn: Turn, entries: dict[FoundPlan | FoundAmount, Entry]) -> list[Entry]:
+    def _link[Entry: (AmountEntry, PlanEntry)](
+        self, turn: Turn, entries: dict[FoundPlan | FoundAmount, Entry]
+    ) -> list[Entry]:
         """Return the entries with the places of what they change. That may be in the same message."""
         self._places |= {found: (turn.id, entry.start) for found, entry in entries.items() if not found.changes}
         linked = []

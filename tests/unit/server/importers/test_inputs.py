@@ -6,11 +6,9 @@ import random
 import struct
 import time
 import tracemalloc
-import zlib
-from zipfile import ZIP_BZIP2, ZIP_DEFLATED, ZIP_LZMA, ZIP_STORED
+from zipfile import ZIP_BZIP2, ZIP_DEFLATED, ZIP_LZMA, ZIP_ZSTANDARD
 
 import orjson
-import pyarrow
 import pytest
 
 from engine.limits import Limits
@@ -136,15 +134,11 @@ def test_server_unpacks_no_method_without_a_bound():
     assert summarize(read("a.zip", archive)[1]) == ["a |  |  | document | Tin."]
 
 
-ZIP_ZSTANDARD = 93
 METHODS = [ZIP_DEFLATED, ZIP_BZIP2, ZIP_LZMA, ZIP_ZSTANDARD]
 
 
 def pack_note(content, method):
-    if method != ZIP_ZSTANDARD:
-        return pack({"a.md": content}, method)
-    archive = pack({"a.md": pyarrow.compress(content, "zstd", asbytes=True)}, ZIP_STORED)
-    return declare(archive, method=method, checksum=zlib.crc32(content), size=len(content))
+    return pack({"a.md": content}, method)
 
 
 def declare(archive, **values):
