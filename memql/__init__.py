@@ -12,11 +12,9 @@ compiler from text to plan. They do no I/O and read no clock.
 """
 
 # The signature of `compile` must be readable, although its types are imported only for checkers.
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
-__version__ = "0.8.0"
+__version__ = "0.9.0"
 
 if TYPE_CHECKING:
     from memql.catalog.catalog import Catalog
