@@ -7,8 +7,10 @@ import os
 import shutil
 import subprocess
 import tempfile
+from collections import Counter
 from collections.abc import Iterator
 from functools import cache, lru_cache
+from itertools import chain
 from pathlib import Path
 
 import httpx
@@ -78,6 +80,21 @@ def pytest_configure(config: pytest.Config) -> None:
 
 def pytest_report_header() -> str:
     return example_counts.describe_examples()
+
+
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
+    """List the slowest files, with the time of their fixtures."""
+    if not (count := config.getoption("--slowest-files")):
+        return
+
+    seconds = Counter()
+    for report in chain.from_iterable(terminalreporter.stats.values()):
+        if isinstance(report, pytest.TestReport):
+            seconds[report.nodeid.partition("::")[0]] += report.duration
+
+    terminalreporter.section(f"slowest {count} of {len(seconds)} files, of {seconds.total():,.0f} s in all")
+    for path, duration in seconds.most_common(count):
+        terminalreporter.line(f"{duration:6.1f} s  {path}")
 
 
 def pytest_xdist_auto_num_workers(config: pytest.Config) -> int:
@@ -164,6 +181,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--slow", action="store_true", help="run only the tests outside the quick tier")
     parser.addoption("--full", action="store_true", help="run all tests with all random examples, from new seeds")
     parser.addoption("--all-examples", action="store_true", help="try all random examples, from the fixed seeds")
+    parser.addoption("--slowest-files", type=int, default=0, metavar="N", help="list the N files that take longest")
     parser.addoption("--reverse", action="store_true", help="run the tests backwards, to find those that need others")
     parser.addoption(
         "--rewrite", action="store_true", help="write the current results into the cases and manuals, for review"

@@ -44,4 +44,10 @@ jobs:
       - run: |
           micromamba create --yes --prefix /usr/local/python --channel conda-forge "python=$(cat .python-version)"
           echo /usr/local/python/bin >>"$GITHUB_PATH"
+      # mypy's results, and the stamps of the stages that have passed.
+      - uses: actions/cache@v4
+        with:
+          path: ~/.cache/memql-ci
+          key: checks-${{ github.run_id }}
+          restore-keys: checks-
       - run: .ci/run ${{ inputs.options }}
