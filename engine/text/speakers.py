@@ -99,8 +99,7 @@ def is_from_owner(event: ItemState) -> bool:
     """Return whether the owner of a private event speaks in it: a person without a name, or with that of `db.user`.
 
     The clients use that name unless a message has its own, as in a group chat, and keep such a message as the payload.
-    They have done so since 0.2.0, whose events are therefore recognized too. Later ones also note there whether the
-    two names are the same."""
+    Stored events may have only that. Others also note there whether the two names are the same."""
     if event.domain == "organization" or not is_from_person(event):
         return False
     if not _read_author(event):

@@ -22,7 +22,7 @@ log = structlog.get_logger("memql")
 
 KEYS_FILE, SECRET_FILE = "keys.db", "keys.secret"
 KEYS_FORMAT = 2
-"""Version of the file, in SQLite's `user_version`. Release 0.1.0 wrote the first version, and left that number at 0.
+"""Version of the file, in SQLite's `user_version`. A file of the first version may have 0 there.
 Version 2 adds the tables `accounts` and `logins`."""
 SECRET_BYTES = 32
 SECRET_CHECK = "memql keys"

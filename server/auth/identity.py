@@ -96,7 +96,7 @@ class Identity:
 
     def has_scope(self, scope: Scope) -> bool:
         """Return whether the caller has this scope. Administrators have all of them, and whoever may write may also
-        propose, as keys of earlier releases don't say."""
+        propose, also if its stored key doesn't list that scope."""
         is_included = scope is Scope.PROPOSE and Scope.WRITE in self.scopes
         return scope in self.scopes or is_included or Scope.ADMIN in self.scopes
 

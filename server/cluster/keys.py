@@ -2,7 +2,7 @@
 
 | key | value |
 |---|---|
-| `format` | version of the cluster; release 0.1.0 wrote the first version without this key |
+| `format` | version of the cluster; the first version has no such key |
 | `known/<node>` | the newest version that the node knew when it last joined |
 | `joined` | the node that has joined last |
 | `node/<node>` | URL of the node; with its lease |

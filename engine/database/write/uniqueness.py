@@ -150,7 +150,7 @@ class GroupKeys:
 
     def find_user_properties(self, catalog: Catalog) -> dict[str, str]:
         """Return the keys that have the IDs of users, by label. They are read from the text of the types, so that the
-        rule of `@user` also holds for a file that an earlier release has applied."""
+        rule of `@user` also holds for a file whose stored constraints lack it."""
         nodes = self.committed.read_rules(catalog.typedefs).summary.nodes
         return {node.name: node.user_property for node in nodes if node.user_property}
 

@@ -18,7 +18,7 @@ def describe_types(view: ReadView) -> str:
 
 
 def _has_impostor(view: ReadView, node: NodeSummary) -> bool:
-    """Before a key had `@user`, and up to 0.7.0, any user could write another's ID into it."""
+    """A stored key can have another user's ID, if it was written while no rule tied it to its caller."""
     graph = LazyGraph(replace(view, catalog=view.own_catalog), view.now)
     items = TypedNodes(graph, node.name).find_by_key(node.user_property, "ID", view.scope.principal.id)
     return not all(may_stand_for_reader(view, item, node.user_property) for item in items)

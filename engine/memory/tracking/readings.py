@@ -1,5 +1,5 @@
 """The amounts, to-dos, appointments and goals that a language model has read in one message, as they are stored.
-What an earlier release has tracked takes the same form."""
+What was tracked without an annotation takes the same form."""
 
 from datetime import date, time
 from typing import Literal
@@ -15,7 +15,7 @@ class _Stored(BaseModel):
 
 
 class AmountEntry(_Stored):
-    """The fields mean what those of a `Mention` do. Entries of 0.4.0 lack the last three."""
+    """The fields mean what those of a `Mention` do. Some stored entries lack the last three."""
 
     start: int
     end: int

@@ -29,7 +29,7 @@ class Turn:
     """A message with the ID of its memory. `time` is in the speaker's time zone. `sequence` orders messages of the same
     time. `read_previous` returns the message before it in its conversation, whoever wrote it. `read_vectors` returns
     the stored unit vectors of its sentences, in the shape (sentences, width); without an embedder the width is 0.
-    `reading` is that of a language model or of an earlier release. Its parts take the place of the marked spans."""
+    `reading` is that of a language model or a stored one. Its parts take the place of the marked spans."""
 
     id: str
     text: AnnotatedText

@@ -20,7 +20,7 @@ _MAX_ITEMS = 20_000
 _MAX_SEARCH_BYTES = 400_000
 """Size of the numbers of searches in a report. Further ones wait for the next."""
 _SEARCHES = "searches "
-"""The start of their keys. They stand among the ids of items, where an owner of an earlier release ignores them."""
+"""The start of their keys. They stand among the ids of items."""
 
 
 class UsageReports:

@@ -517,7 +517,7 @@ class GraphStore(Projection):
 
     def _add_columns(self, buffer: WriteBuffer) -> None:
         """Add the columns that the buffered rows need and the file does not have yet: those of declarations, and
-        in the file of an earlier release those of new built-in properties."""
+        those of built-in properties that a stored file lacks."""
         for name in sorted({name for columns in buffer.columns.values() for name in columns} - self._columns):
             self._file.execute(cypher.add_column(name))
             self._file.clear_statements()

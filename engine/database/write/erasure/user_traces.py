@@ -24,8 +24,8 @@ def find_user_traces(data: StoredItems, user: str) -> set[int]:
 
 
 def find_created_for_organization(data: StoredItems, roots: Numbers) -> Numbers:
-    """Return those of a user's items that are the organization's records. Releases up to 0.7.0 gave the shared nodes
-    of a mutation with `writeAs` to its caller."""
+    """Return those of a user's items that are the organization's records. Stored shared nodes of a mutation with
+    `writeAs` can have its caller as their owner."""
     roots = roots[_are_shared_nodes(data, roots)]
     is_marked = np.isin(roots, np.fromiter(data.columns.state.get(LEFT_STATE, {}), np.int64))
     if not data.rules.staff_mutations:

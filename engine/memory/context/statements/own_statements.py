@@ -1,7 +1,7 @@
 """Read the principal's statements for a profile or a context.
 
 Those of messages are stored. A note is an item already, and must count as soon as it is written, so it stands for its
-own statements. So does a message from which none are derived, such as one that an earlier release has stored.
+own statements. So does a message from which none are derived, such as one that was stored without an annotation.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Sequence

@@ -47,7 +47,8 @@ class TextSelector:
         unread = {}
         for event in events:
             orphan_count, has_erased_claim = self._examine_claims(event)
-            state = ignored.get(event.id), orphan_count, *filter(None, [find_date(event)])  # 0.7.0 read no dates.
+            # The stored digest of a text without a date has no place for one.
+            state = ignored.get(event.id), orphan_count, *filter(None, [find_date(event)])
             digest = zlib.crc32(repr(state).encode(), self._types_digest) + 1
             if digest != marks.get(event.root) and not has_erased_claim:
                 unread[event.id] = digest

@@ -132,7 +132,7 @@ def _link_sections(
                 linker = EntityLinker(current, names, view.limits)
                 mentioned = linker.link_mentions(list(_locate(mentions or (), text)))
                 entities += linker.commands
-                # A section that is read again loses what an earlier release took for a name. The memory of an imported
+                # A section that is read again loses what was wrongly stored as a name. The memory of an imported
                 # note also mentions the entities of its facts, which aren't known here.
                 is_complete = mentions is not None and is_versioned(event)
                 ids = [each.id for each in mentioned if each.id]

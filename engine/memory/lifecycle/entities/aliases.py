@@ -3,8 +3,8 @@
 A short name stands for a participant for certain if the conversation addresses somebody by it, and nobody else can be
 meant: "Mel" is Melanie. Otherwise a person has to decide.
 
-The entity linker renames the entity of an owner whose name changes. An owner can still have several: release 0.2.0
-created one for each name, and a message may have mentioned the new name before.
+The entity linker renames the entity of an owner whose name changes. An owner can still have several: stored data
+may have one for each name, and a message may have mentioned the new name before.
 """
 
 from collections.abc import Iterator

@@ -78,6 +78,6 @@ def find_noted_facts(view: ReadView, owner: str, vectors: UnitVectors) -> Iterat
         return
     for note, _ in search_notes(view, view.embedder.model, vectors, owner, _NEAREST_NOTES):
         sources = view.expand([note.root], "out", ["DERIVED_FROM"]).ends
-        if "start" in note.properties:  # It is on a sentence, as all notes of 0.4.0 are.
+        if "start" in note.properties:  # A note with `start` is stored on a sentence.
             sources = view.expand(view.expand(sources, "out", ["DERIVED_FROM"]).ends, "in", ["DERIVED_FROM"]).ends
         yield from sources.tolist()

@@ -1,5 +1,5 @@
 """Find facts, tracked items, links and calls of tools in events that were consolidated before: by another method, by
-an earlier release, or while calls weren't read.
+earlier steps, or while calls weren't read.
 
 Each call reads as many events as one batch of consolidation. What exists is not written again, so a backfill can be
 interrupted and repeated. A language model reads them as its worker does: each owner's in order, and owners at once.

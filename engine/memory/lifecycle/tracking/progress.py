@@ -1,7 +1,7 @@
 """Find from which message on the tracked items of an owner and domain have to be derived again.
 
 A group is up to date to the highest `tracked_position` of its streams. All else follows from the columns, so nothing
-is lost in a crash, and the data of earlier releases simply begins at 0.
+is lost in a crash, and data without this state simply begins at 0.
 """
 
 from collections.abc import Iterable

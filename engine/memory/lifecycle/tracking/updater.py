@@ -71,7 +71,7 @@ class GroupUpdater:
         return ()
 
     def _add_earlier_statements(self, window: Window) -> InTurns[tuple[StateInput, ...]]:
-        """Derive once the statements of the messages that an earlier release has tracked. Return the progress."""
+        """Derive once the statements of the messages that were tracked without them. Return the progress."""
         if find_statements_start(self.context.tenant.columns, self.key.owner, self.key.domain) is not None:
             return window.progress
         with self.context.read_view() as view:

@@ -1,4 +1,4 @@
-"""The worker that has the reader go through the messages that were consolidated without it: by an earlier release, or
+"""The worker that has the reader go through the messages that were consolidated without it: by steps that had none, or
 before MiniLM was installed. It starts when a tenant is opened, and reads each message once, the oldest first."""
 
 import time
@@ -62,7 +62,7 @@ class RereadingWorker(RetryingWorker):
             return False
         unwrap(self._reader.load())
         revise_events(self._context, [event.dense for event in events])
-        # 0.5.0 stored no annotations for reports, so its `reread_through` doesn't tell where to continue.
+        # `reread_through` alone doesn't tell where to continue: the reports before it may lack annotations.
         progress: Values = dict.fromkeys((ANNOTATED_STATE, "reread_through"), events[-1].dense)
         write_state(self._context.tenant, [StateInput(id=each.id, set=progress) for each in streams[:1]])
         track_again(self._context, events, int(remaining[-1]))

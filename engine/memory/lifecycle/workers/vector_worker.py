@@ -3,7 +3,7 @@ another model, and loaded plain nodes. It starts when a tenant is opened, and ag
 
 It goes through the current versions from the oldest to the newest, and then through the sections, of which those go
 first that searches have found. Until then, searches find their texts by words. Memories that quote messages also get
-their relations to similar ones, and those of earlier releases the vectors of their sentences.
+their relations to similar ones, and those with a single vector the vectors of their sentences.
 """
 
 import time

@@ -132,7 +132,7 @@ def _create_plan(entry: PlanEntry, marked: Plan | None) -> Plan:
 def _keep_stored_rule(plan: Plan, source: Source, find_stored: FindStored) -> Plan:
     """Return a plan with the rule of its stored task, if its own repetition isn't understood.
 
-    An earlier release has read such a rule from only a part of the words. Without it, the open occurrence would be
+    A stored rule may have been read from only a part of the words. Without it, the open occurrence would be
     withdrawn, and the reminders would stop without a notice."""
     if plan.due.rule or not plan.due.words or (task := find_stored(source)) is None:
         return plan
