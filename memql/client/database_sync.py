@@ -5,8 +5,9 @@ import math
 import os
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Literal, Self, Unpack
+from typing import Literal, Self, Unpack
 from uuid import UUID
+from zoneinfo import ZoneInfo
 
 import httpx
 
@@ -34,9 +35,6 @@ from .typed_times import refuse_typed_times
 from .typedefs import TypedefsChange
 from .user_sync import User
 from .variables import check_boolean
-
-if TYPE_CHECKING:
-    from zoneinfo import ZoneInfo
 
 
 class Database(Queries):

@@ -9,12 +9,13 @@ from datetime import date, datetime, timedelta
 from functools import cached_property
 from typing import Any, Literal
 
-from . import documents, operations
+from . import operations
 from .analytics import ANALYTICS, Analytics, Interval, find_zone, to_time
 from .connection import AsyncConnection
 from .core.errors import ClientError
 from .core.protocol import Document
 from .core.runtime import StatementError, raise_problems
+from .documents import Document as StoredDocument
 from .documents import DocumentChange, Domain, to_file
 from .hook_files import delete_hook_files
 from .messages import to_payload
@@ -143,10 +144,10 @@ class AsyncQueries:
         )  # fmt: skip
         return await self._change_document(operations.PUT_DOCUMENT, fields)
 
-    async def documents(self, *, domain: Domain | None = None) -> list[documents.Document]:
+    async def documents(self, *, domain: Domain | None = None) -> list[StoredDocument]:
         """Return the documents that the caller may read, or those of one `domain`, in the order of their keys."""
         nodes = await self._read_pages(operations.DOCUMENTS, domain=domain and domain.upper())
-        return [documents.Document.parse(node) for node in nodes]
+        return [StoredDocument.parse(node) for node in nodes]
 
     async def remove_document(
         self, key: str, *, domain: Domain | None = None, team: str | None = None

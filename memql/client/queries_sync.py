@@ -10,7 +10,7 @@ from datetime import date, datetime, timedelta
 from functools import cached_property
 from typing import Any, Literal
 
-from . import documents, operations
+from . import operations
 from .analytics import ANALYTICS, Analytics, Interval, find_zone, to_time
 from .connection_sync import Connection
 from .core.errors import ClientError
@@ -144,10 +144,10 @@ class Queries:
         )  # fmt: skip
         return self._change_document(operations.PUT_DOCUMENT, fields)
 
-    def documents(self, *, domain: Domain | None = None) -> list[documents.Document]:
+    def documents(self, *, domain: Domain | None = None) -> list[StoredDocument]:
         """Return the documents that the caller may read, or those of one `domain`, in the order of their keys."""
         nodes = self._read_pages(operations.DOCUMENTS, domain=domain and domain.upper())
-        return [documents.Document.parse(node) for node in nodes]
+        return [StoredDocument.parse(node) for node in nodes]
 
     def remove_document(self, key: str, *, domain: Domain | None = None, team: str | None = None) -> DocumentChange:
         """Forget the document with this `key` in this `domain` or `team`, with its facts. It stays in the history."""

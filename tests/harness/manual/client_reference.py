@@ -1,6 +1,5 @@
 """Write the list of the Python client's calls from their signatures and docstrings."""
 
-import annotationlib
 import inspect
 import re
 from collections.abc import Callable, Iterator
@@ -46,6 +45,6 @@ def _list_calls(owner: type) -> Iterator[tuple[str, str]]:
 
 def _format_parameters(method: Callable[..., object]) -> str:
     """Return the parameters with their defaults, and without types."""
-    parameters = inspect.signature(method, annotation_format=annotationlib.Format.STRING).parameters.values()
+    parameters = inspect.signature(method).parameters.values()
     untyped = [each.replace(annotation=each.empty) for each in parameters if each.name != "self"]
     return str(inspect.Signature(untyped)).replace("Ellipsis", "...")
