@@ -97,5 +97,5 @@ class ConfigureTenant(Command):
 
 
 class MigrateJournal(Command):
-    """End the migration of a journal, and store the settings that it has only by the format of its first record. No
+    """End a migration of a journal, and store the settings that it has only by the format of its first record. No
     interface offers it."""

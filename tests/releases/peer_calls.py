@@ -6,6 +6,7 @@ import lzma
 import tempfile
 from contextlib import asynccontextmanager
 from pathlib import Path
+from unittest.mock import patch
 
 from server.routing.peers import CALL_VERSION
 from tests.releases.release_files import FOLDER, unpack
@@ -51,8 +52,10 @@ BACKGROUND_HANDLERS = "copy", "open"
 async def serve_tenant(data, schema=None):
     """Yield a client of a server with the first partitioned tenant, and the server's `Peers`."""
     unpack(FOLDER / "partitions-1.tar.xz", data / "tenants")
-    async with run_server(data, schema=schema, processes=1) as caller:
-        yield caller, caller._app.state.tenants.peers
+    # A migration would take the positions that the recorded calls name.
+    with patch("engine.tenant.tenant.has_earlier_forms", return_value=False):
+        async with run_server(data, schema=schema, processes=1) as caller:
+            yield caller, caller._app.state.tenants.peers
 
 
 async def send_request(caller, path, partition, query):

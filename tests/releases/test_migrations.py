@@ -2,8 +2,7 @@
 
 import json
 import lzma
-import sqlite3
-from contextlib import closing
+import struct
 
 import pytest
 
@@ -107,7 +106,7 @@ def import_without_mark(source, target, export):
 
 
 def read_rules(shop):
-    return {row["name"]: row["query"] for row in shop.json("query", RULES)}
+    return {row["name"]: row["query"] for row in shop.query(RULES)["rows"]}
 
 
 def test_ready_rules_get_their_present_queries(data, tmp_path):
@@ -135,23 +134,33 @@ async def test_first_memories_get_the_role_of_their_events(data, open_server):
     unpack(FOLDER / "0.1.0" / "data.tar.xz", data)
     query = "MATCH (m:Memory)-[:DERIVED_FROM]->(e:Event) WHERE m.external_key = e.id RETURN m.role AS role, m.version"
     for _ in range(2):
-        server = open_server(HashEmbedder())
+        server = open_server(HashEmbedder(), consolidate=True)
         async with server as caller, caller.listening() as url, memql.connect_async(url) as db:
             assert [tuple(row.values()) for row in await db.query(query)] == [("user", 2)] * 4
-            assert await caller.ask(MIGRATIONS) == {"audit": {"totalCount": 1}}
+            assert await caller.ask(MIGRATIONS) == {"audit": {"totalCount": 2}}
 
             text = "I drink black coffee every morning, without sugar."
-            (hit,) = await db.search(text, limit=1, kinds=["Memory"], weights={"text": 0, "vector": 1, "graph": 0})
+            (hit,) = await db.user("ada").search(
+                text, limit=1, kinds=["Memory"], weights={"text": 0, "vector": 1, "graph": 0}
+            )
             assert hit.text == text
+
+
+def leave_in_unused_space(path, text):
+    """Write a text between the pointers and the rows of a table's page, as SQLite does when it moves a row."""
+    content = bytearray(path.read_bytes())
+    page_size = int.from_bytes(content[16:18])
+    for start in range(page_size, len(content), page_size):
+        page_type, _, row_count, rows_start = struct.unpack_from(">BHHH", content, start)
+        if page_type == 13 and row_count and rows_start - 2 * row_count > 100:
+            content[start + rows_start - len(text) : start + rows_start] = text
+            break
+    path.write_bytes(content)
 
 
 async def test_unused_space_of_the_journal_is_cleared(data, open_server):
     unpack(FOLDER / "0.6.0" / "data.tar.xz", data)
-    with closing(sqlite3.connect(data / "tenants" / "default" / "journal.db")) as journal:
-        journal.executescript(
-            "PRAGMA secure_delete = OFF; INSERT INTO meta VALUES ('note', 'Quillonwort');"
-            "DELETE FROM meta WHERE name = 'note'"
-        )
+    leave_in_unused_space(data / "tenants" / "default" / "journal.db", b"Quillonwort")
     assert find_in_files(data, "Quillonwort")
 
     async with open_server(HashEmbedder()) as caller:

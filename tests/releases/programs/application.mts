@@ -142,11 +142,11 @@ await gus.add([
 match((await gus.conversation("default").recap()).text, /A-1742/);
 match((await gus.lessons("refund", { order: "B-2210" }, error)).text, /damaged/);
 
-await db.putDocument("rules", "Dogs wait on the terrace.", { domain: "organization", always: true });
-match((await gus.context("Hello!")).text, /Dogs wait on the terrace/);
-
 await ann.erase();
 equal(await ann.memories(), []);
+
+await db.putDocument("rules", "Dogs wait on the terrace.", { domain: "organization", always: true });
+match((await gus.context("Hello!")).text, /Dogs wait on the terrace/);
 equal(warnings.filter((message) => message.includes("option")), []);
 await db.close();
 console.log("done");

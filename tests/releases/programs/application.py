@@ -265,6 +265,6 @@ with memql.connect(sys.argv[1], timeout=120, retries=Retries(max_retries=2)) as 
     use_tables(database)
     use_rules_and_tools(database, database.user("finn"))
     use_calls(database, database.user("gus"))
+    asyncio.run(use_coroutines(sys.argv[1]))
     use_lines_for_every_context(database, database.user("ivo"))
-asyncio.run(use_coroutines(sys.argv[1]))
 sys.stdout.write("done\n")

@@ -21,7 +21,7 @@ def run(command, *arguments):
     return process.stdout
 
 
-def read_rows(command, *arguments):
+def read_json(command, *arguments):
     return json.loads(run(command, *arguments, "--format", "json"))
 
 
@@ -49,14 +49,13 @@ def use_types(folder):
     assert "type Bike" in run("typedefs show")
 
     run("sync-table", "Bike", write_file(folder / "bikes.csv", "id,name\n1,Tandem\n2,Roadster\n"), "--key", "id")
-    assert read_rows("query", "MATCH (b:Bike {id: $id}) RETURN b.name AS name", "--param", "id=2") == [
-        {"name": "Roadster"}
-    ]
+    result = read_json("query", "MATCH (b:Bike {id: $id}) RETURN b.name AS name", "--param", "id=2")
+    assert result["rows"] == [{"name": "Roadster"}]
 
 
 def use_administration(folder):
     run("calls set", "--no-read")
-    assert read_rows("calls show")["readCalls"] is False
+    assert read_json("calls show")["readCalls"] is False
     run("teams add", "support", "hana")
     assert "hana" in run("teams list")
     run("retention add", "idle", "--template", "inactive", "--days", 180)
