@@ -208,9 +208,8 @@ def test_mypy_finds_wrong_usage(workspace: Workspace) -> None:
 def test_clients_for_unusual_operations_are_typed(tmp_path: Path) -> None:
     names = generate_clients(tmp_path, "python", schema_text())
     assert run_mypy(tmp_path, *names).stdout == ""
-    result = run_command(
-        [sys.executable, "-m", "ruff", "check", "--isolated", "--line-length=120", "--select=F,I", "."], tmp_path
-    )
+    options = "--isolated", "--target-version=py314", "--line-length=120", "--select=F,I"
+    result = run_command([sys.executable, "-m", "ruff", "check", *options, "."], tmp_path)
     assert result.returncode == 0, result.stdout
 
 

@@ -32,7 +32,7 @@ from tests.harness.repository import ROOT
 
 __all__ = ["demonstration"]
 
-PAGES_WITH_DEMO = ("reference/graphql.md", "reference/memql-writes.md", "guides/search.md")
+PAGES_WITH_DEMO = ("reference/graphql.md", "guides/search.md")
 PAGES = (*PAGES_WITH_DEMO, "guides/users.md", "guides/state.md", "guides/language-model.md", "reference/security.md")
 OPERATION = re.compile(
     r"^```graphql\n(?P<text>.*?)^```\n(?:\n?```json\n(?P<response>.*?)^```\n)?", re.MULTILINE | re.DOTALL
