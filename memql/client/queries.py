@@ -9,13 +9,12 @@ from datetime import date, datetime, timedelta
 from functools import cached_property
 from typing import Any, Literal
 
-from . import operations
+from . import documents, operations
 from .analytics import ANALYTICS, Analytics, Interval, find_zone, to_time
 from .connection import AsyncConnection
 from .core.errors import ClientError
 from .core.protocol import Document
 from .core.runtime import StatementError, raise_problems
-from .documents import Document as StoredDocument
 from .documents import DocumentChange, Domain, to_file
 from .hook_files import delete_hook_files
 from .messages import to_payload
@@ -24,6 +23,9 @@ from .parameters import to_parameters
 from .results import Erased, Item
 from .table import LiveTable, Row, Table
 from .variables import Lifetime, to_expiry, to_variable, without_none
+
+StoredDocument = documents.Document
+"""In an annotation of the class, `documents` would be its method."""
 
 _PAGE_SIZE = 50
 _PAGE_ROWS = 10_000

@@ -10,7 +10,7 @@ from datetime import date, datetime, timedelta
 from functools import cached_property
 from typing import Any, Literal
 
-from . import operations
+from . import documents, operations
 from .analytics import ANALYTICS, Analytics, Interval, find_zone, to_time
 from .connection_sync import Connection
 from .core.errors import ClientError
@@ -24,6 +24,9 @@ from .parameters import to_parameters
 from .results import Erased, Item
 from .table import LiveTable, Row, Table
 from .variables import Lifetime, to_expiry, to_variable, without_none
+
+StoredDocument = documents.Document
+"""In an annotation of the class, `documents` would be its method."""
 
 _PAGE_SIZE = 50
 _PAGE_ROWS = 10_000
