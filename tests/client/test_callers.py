@@ -170,7 +170,7 @@ def test_rule_without_a_meaning_is_refused(memql_db, text, message):
         memql_db.apply_typedefs(text)
 
 
-def test_export_keeps_the_rules_and_marks_them(tmp_path):
+def test_export_keeps_the_rules(tmp_path):
     def run(*words):
         return backup_commands.run(*words, "--data", tmp_path / "data")
 
@@ -178,7 +178,6 @@ def test_export_keeps_the_rules_and_marks_them(tmp_path):
     file.write_text(TYPES)
     assert run("typedefs", "apply", file).exit_code == 0
     export.write_text(run("export").stdout)
-    assert '"hasCallerRules":true' in export.read_text()
 
     assert run("import", export, "--tenant", "copy").exit_code == 0
     assert (

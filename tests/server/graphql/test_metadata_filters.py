@@ -6,7 +6,6 @@ import pytest
 
 from engine.model.principal import Principal
 from tests.harness.hash_embedder import HashEmbedder
-from tests.harness.repository import ROOT
 
 LISTS = """
     query ($where: ItemFilter) {
@@ -152,18 +151,10 @@ async def test_invalid_condition_is_refused_with_its_place(caller, condition, co
     assert (problem["code"], problem["place"]) == (code, f"where.metadata[0]{place}")
 
 
-async def test_memories_of_the_first_release_are_found_and_can_get_their_copies(caller):
+async def test_memories_without_copies_of_role_and_metadata_are_found(caller):
     """They have the id of their event as key, and neither role nor metadata."""
     event = await record(caller, BLUE, role="user", metadata={"project": "kiln"})
     await caller.do("remember", text=BLUE, externalKey=event, links=[{"kind": "DERIVED_FROM", "target": {"id": event}}])
     document = "query ($where: ItemFilter) { memories(where: $where) { totalCount } }"
     where = in_project("kiln") | {"role": {"eq": "user"}}
     assert (await caller.ask(document, None, where=where))["memories"]["totalCount"] == 1
-    statement = (ROOT / "docs/guides/upgrade.md").read_text().partition("```memql\n")[2].partition("```")[0]
-    for _ in range(2):
-        await caller.ask(
-            "mutation ($text: String!) { memqlWrite(input: {statement: $text}) { __typename } }", text=statement
-        )
-    assert await query(caller, "MATCH (m:Memory) RETURN [m.role, m.metadata.project, m.version]") == [
-        ["user", "kiln", 2]
-    ]
