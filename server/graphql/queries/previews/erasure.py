@@ -231,7 +231,8 @@ def _describe_home_erasure(view: ReadView, plan: ErasurePlan) -> dict[str, Any]:
 
 
 def _read_home_erasure(options: Mapping[str, Any]) -> HomeErasure:
-    return HomeErasure(options["erased_ids"], options["lost_values"], options["erased_relation_ids"])
+    """For items that the home has erased already, the options have only their IDs."""
+    return HomeErasure(options["erased_ids"], options.get("lost_values", {}), options.get("erased_relation_ids", []))
 
 
 async def read_preview(
