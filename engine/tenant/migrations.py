@@ -5,7 +5,7 @@ record has an idempotency key, which says that it is done. Backups and exports k
 """
 
 import re
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator
 from itertools import batched
 
 import numpy as np
@@ -47,49 +47,35 @@ _RULE_ENDINGS = ("", _SPARES_DOCUMENTS, _SPARES_UPDATES + _SPARES_DOCUMENTS)
 """The stored forms of the ready rules that forget documents, pinned items or reminders."""
 
 
-def has_earlier_forms(tenant: TenantInterface) -> bool:
-    """Return whether the journal lacks the mark. It does so for good, also after its migrations."""
+def needs_migration(tenant: TenantInterface) -> bool:
+    """Return whether the journal lacks the mark, and hasn't been migrated."""
     with tenant.journal.read_connection() as db:
-        return not has_mark(ItemIndex(db))
+        if has_mark(ItemIndex(db)):
+            return False
+    return tenant.find_previous(MigrateJournal(), WORKER, _create_key(tenant)) is None
 
 
-def migrate(tenant: TenantInterface, *, consolidate: bool, purge: Callable[[], None]) -> None:
-    """Run the migrations that a journal lacks. `purge` has its files cleared. After a refusal, such as for a full
-    disk, the tenant is served, and tries again when it is next opened."""
+def migrate(tenant: TenantInterface) -> None:
+    """Write the repairs. After a refusal, such as for a full disk, the tenant is served, and tries again when it is
+    next opened."""
     try:
-        if _is_due(tenant, "settings and rules"):
-            purge()  # An erasure may have left copies in the unused space of the journal's file.
-            with tenant.read_view(WORKER, ANY_TIME) as view:
-                revisions = list(_renew_rules(view))
-            _write(tenant, "settings and rules", revisions)
+        with tenant.read_view(WORKER, ANY_TIME) as view:
+            revisions = [*_renew_rules(view), *_complete_memories(view)]
 
-        # Without consolidation, nothing changes what it has derived.
-        if consolidate and _is_due(tenant, "memories"):
-            with tenant.read_view(WORKER, ANY_TIME) as view:
-                events = _list_first_events(view)
-                revisions = list(_complete_memories(view, events))
-            if events:
-                _write(tenant, "memories", revisions)
+        for batch in batched(revisions, _BATCH_SIZE, strict=False):
+            for result in tenant.write_batch([(revision, None) for revision in batch], WORKER):
+                unwrap(result)
+
+        unwrap(tenant.write_sync(MigrateJournal(), WORKER, _create_key(tenant)))
     except RefusedError as error:
         log.error("journal not migrated", tenant=tenant.name, problem=describe_for_log(error.refusal))
+    else:
+        log.info("journal migrated", tenant=tenant.name, revised_items=len(revisions))
 
 
-def _is_due(tenant: TenantInterface, name: str) -> bool:
-    return unwrap(tenant.find_previous(MigrateJournal(), WORKER, _create_key(tenant, name))) is None
-
-
-def _write(tenant: TenantInterface, name: str, revisions: Sequence[ReviseItem]) -> None:
-    for batch in batched(revisions, _BATCH_SIZE, strict=False):
-        for result in tenant.write_batch([(revision, None) for revision in batch], WORKER):
-            unwrap(result)
-
-    unwrap(tenant.write_sync(MigrateJournal(), WORKER, _create_key(tenant, name)))
-    log.info("journal migrated", tenant=tenant.name, migration=name, revised_items=len(revisions))
-
-
-def _create_key(tenant: TenantInterface, name: str) -> str:
+def _create_key(tenant: TenantInterface) -> str:
     """Each journal needs a key of its own, since a partition gets those of its home too."""
-    return f"migration of {name} in {tenant.catalog.partition}"
+    return f"migration 1 of {tenant.catalog.partition}"
 
 
 def _list_own_versions(view: ReadView, kind: str, end: int | None = None) -> list[int]:
@@ -135,9 +121,9 @@ def _list_first_events(view: ReadView) -> list[int]:
     return _list_own_versions(view, "Event", end)
 
 
-def _complete_memories(view: ReadView, events: Sequence[int]) -> Iterator[ReviseItem]:
-    """Give the memories of these events their role and their metadata."""
-    for batch in batched(events, _BATCH_SIZE, strict=False):
+def _complete_memories(view: ReadView) -> Iterator[ReviseItem]:
+    """Give the memories of the first version of the steps the role and the metadata of their events."""
+    for batch in batched(_list_first_events(view), _BATCH_SIZE, strict=False):
         for event in view.items(batch):
             versions = read_memory_versions(view, event)
             if versions and not versions[-1].retired and (missing := _find_missing(view, event, versions)):

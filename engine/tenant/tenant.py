@@ -76,7 +76,7 @@ from engine.runtime.key_locks import KeyLocks
 from engine.runtime.priorities import current_turn
 from engine.runtime.refusals import RefusedError, unwrap
 from engine.runtime.worker import WorkerStatus
-from engine.tenant.migrations import has_earlier_forms, migrate
+from engine.tenant.migrations import migrate, needs_migration
 from engine.tenant.readiness import Readiness
 from engine.tenant.removals import add_removals, add_withheld_echoes, may_remove_sentences
 from engine.tenant.sqlite_purger import SqlitePurger
@@ -217,8 +217,11 @@ class Tenant:
             self.search_counts.flush()
         if self.columns.has_copies:
             self.show_copies()
-        if has_earlier_forms(self):
-            migrate(self, consolidate=self._lifecycle.consolidation is not None, purge=self._begin_purge)
+        if needs_migration(self):
+            # An erasure may have left copies in the unused space of the journal's file.
+            self._mark_for_purge()
+            self._sqlite_purger.note_erasure()
+            migrate(self)
         self._lifecycle.resume()
 
     def _on_commit(self, records: Sequence[Record]) -> None:
@@ -243,10 +246,6 @@ class Tenant:
         self.readiness.on_commit(records)
         if records[0].erases_content:
             self._mark_for_purge()
-
-    def _begin_purge(self) -> None:
-        self._mark_for_purge()
-        self._sqlite_purger.note_erasure()
 
     def _mark_for_purge(self) -> None:
         """Let the next process finish the purge, if this one doesn't. A cluster keeps track of that in etcd."""

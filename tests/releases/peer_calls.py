@@ -53,7 +53,7 @@ async def serve_tenant(data, schema=None):
     """Yield a client of a server with the first partitioned tenant, and the server's `Peers`."""
     unpack(FOLDER / "partitions-1.tar.xz", data / "tenants")
     # A migration would take the positions that the recorded calls name.
-    with patch("engine.tenant.tenant.has_earlier_forms", return_value=False):
+    with patch("engine.tenant.tenant.needs_migration", return_value=False):
         async with run_server(data, schema=schema, processes=1) as caller:
             yield caller, caller._app.state.tenants.peers
 

@@ -1,6 +1,7 @@
 """Find the recorded releases, unpack their files, and compare answers and errors with the expected ones."""
 
 import json
+import re
 import sqlite3
 import tarfile
 from collections.abc import Iterator
@@ -31,6 +32,22 @@ def unpack(archive_path: Path, directory: Path, is_selected=lambda name: True) -
 
 def read_json(path: Path):
     return json.loads(path.read_text("utf-8"))
+
+
+def read_answers(release: Path, path: Path):
+    """Return the recorded questions and answers in a file of a release.
+
+    A migration gives the memories of the first release new versions, which `test_migrations.py` checks. So its lists
+    are asked for as they were at its last position.
+    """
+    answers = read_json(path)
+    if release == RELEASES[0]:
+        (audit,) = (question for question in answers["tenant"] if question["name"] == "audit log")
+        as_of = f"asOf: {{position: {audit['variables']['position']}}}, "
+        for question in answers["tenant"]:
+            if "asOf" not in question["query"]:
+                question["query"] = re.sub(r"\b(items|memories|memql)\(", rf"\g<0>{as_of}", question["query"])
+    return answers
 
 
 async def ask(http, question):

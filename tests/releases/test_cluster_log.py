@@ -23,7 +23,7 @@ from tests.harness.repository import ROOT
 from tests.harness.servers.etcd_process import create_node_directory, requires_etcd, run_etcd
 from tests.harness.servers.opened_directory import forked_program
 from tests.harness.waiting import MAX_SECONDS, wait_until
-from tests.releases.release_files import KEY_PREFIX, find_changed_answers, read_json, unpack
+from tests.releases.release_files import KEY_PREFIX, find_changed_answers, read_answers, read_json, unpack
 
 CLOCK = SystemClock()
 OLDEST_VERSION = min(CLUSTER_VERSIONS)
@@ -37,7 +37,7 @@ def load_cluster(release, directory, etcd):
     # Batches name the revision at which their owner got the shard. The next owner must get it at a later one.
     while etcd.transact((), puts).revision < state["revision"]:
         pass
-    return read_json(directory / "answers.json")
+    return read_answers(release, directory / "answers.json")
 
 
 def read_cluster(etcd):

@@ -13,9 +13,13 @@ from engine.database.journal.recovery import verify_journal
 from tests.harness.clients.typed_api import TypedApi, codes
 from tests.releases.release_files import FOLDER, read_json, unpack
 
-DOCUMENT = """query ($query: String!) {
-    memql(query: $query) { __typename ... on MemqlResult { rows } ... on MemqlError { problems { message } } }
+DOCUMENT = """query ($query: String!, $asOf: AsOf) {
+    memql(query: $query, asOf: $asOf) {
+        __typename ... on MemqlResult { rows } ... on MemqlError { problems { message } }
+    }
 }"""
+MIGRATED = "record-3-journal-3"
+"""A migration gives its memories new versions, so it is read at its last position."""
 
 
 @pytest.mark.parametrize("has_stores", [True, False], ids=["with its stores", "rebuilt from the journal"])
@@ -23,10 +27,13 @@ DOCUMENT = """query ($query: String!) {
 @pytest.mark.slow
 async def test_tenant_in_an_earlier_format_returns_the_same_rows(folder, has_stores, data, open_server):
     unpack(folder / "tenant.tar.xz", data / "tenants", lambda name: has_stores or name.startswith("default/journal."))
-    assert verify_journal(data / "tenants" / "default").is_intact
+    verification = verify_journal(data / "tenants" / "default")
+    assert verification.is_intact
+
+    as_of = {"position": verification.position} if folder.name == MIGRATED else None
     async with open_server() as caller:
         for example in read_json(folder / "rows.json"):
-            result = (await caller.ask(DOCUMENT, None, query=example["query"]))["memql"]
+            result = (await caller.ask(DOCUMENT, None, query=example["query"], asOf=as_of))["memql"]
             assert result == {"__typename": "MemqlResult", "rows": example["rows"]}, example["query"]
 
 

@@ -134,10 +134,10 @@ async def test_first_memories_get_the_role_of_their_events(data, open_server):
     unpack(FOLDER / "0.1.0" / "data.tar.xz", data)
     query = "MATCH (m:Memory)-[:DERIVED_FROM]->(e:Event) WHERE m.external_key = e.id RETURN m.role AS role, m.version"
     for _ in range(2):
-        server = open_server(HashEmbedder(), consolidate=True)
+        server = open_server(HashEmbedder())
         async with server as caller, caller.listening() as url, memql.connect_async(url) as db:
             assert [tuple(row.values()) for row in await db.query(query)] == [("user", 2)] * 4
-            assert await caller.ask(MIGRATIONS) == {"audit": {"totalCount": 2}}
+            assert await caller.ask(MIGRATIONS) == {"audit": {"totalCount": 1}}
 
             text = "I drink black coffee every morning, without sugar."
             (hit,) = await db.user("ada").search(

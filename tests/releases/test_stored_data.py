@@ -22,7 +22,7 @@ from tests.releases.release_files import (
     SECRET_PREFIX,
     find_changed_answers,
     find_differences,
-    read_json,
+    read_answers,
     unpack,
 )
 from tests.releases.sample_data import CHAT, POLICY, TIMES
@@ -34,7 +34,7 @@ since_documents = pytest.mark.parametrize("release", RELEASES_WITH_DOCUMENTS, id
 
 @pytest.fixture
 def answers(release):
-    return read_json(release / "answers.json")
+    return read_answers(release, release / "answers.json")
 
 
 async def run_memql(data, *arguments):
