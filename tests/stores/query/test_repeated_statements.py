@@ -2,10 +2,9 @@
 
 import pytest
 
-from engine.database.query.writes.statement import RESULT_LOST
+from engine.database.query.writes.statement import RESULT_LOST, WriteStatement
 from engine.model.commands import EraseItem
 from engine.model.events import StatementExecuted
-from memql.errors import unavailable
 from tests.harness.worlds.harbour import harbour
 
 __all__ = ["harbour"]
@@ -93,11 +92,11 @@ def test_values_of_each_type_are_repeated(harbour):
 
 
 def test_without_a_seed_only_a_result_that_needs_none_is_repeated(harbour, monkeypatch):
-    """So it is while a cluster is upgraded, and for the records of earlier releases."""
-    refusal = unavailable("CLUSTER_VERSION", "not all nodes can read this", "")
-    monkeypatch.setattr(type(harbour.tenant.log), "check_version", lambda _, version: refusal if version > 9 else None)
+    """So it is for records before version 10, and for imported ones."""
     statements = {"node": f"{BOOK} RETURN b", "code": f"{BOOK} RETURN b.code", "time": f"{BOOK} RETURN b.at"}
-    first = {key: harbour.run(statement, key=key) for key, statement in statements.items()}
+    with monkeypatch.context() as patch:
+        patch.setattr(WriteStatement, "may_vary", lambda statement, draft: False)
+        first = {key: harbour.run(statement, key=key) for key, statement in statements.items()}
 
     second = {key: harbour.run(statement, key=key) for key, statement in statements.items()}
     assert second["node"].rows == first["node"].rows

@@ -89,9 +89,13 @@ def test_cost_depends_on_the_variables(schema: Schema, text: str, variables: dic
 
 
 @pytest.mark.parametrize(("levels", "expected"), [(40, 2 + 20 * (1 + 2**40 * 7)), (60, MAX_COST)])
-def test_cost_of_nested_fragments_takes_linear_time(schema: Schema, levels: int, expected: int) -> None:
+def test_cost_of_nested_fragments_takes_linear_time(
+    schema: Schema, levels: int, expected: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """Each fragment is summed once, however often it is spread. A cost that JSON can't represent is reported as the
     maximum."""
+    # graphql-core would refuse so much reuse before any cost is summed.
+    monkeypatch.setattr("graphql.validation.validation_context.MAX_FRAGMENT_REUSE_WORK", float("inf"))
     fragments = "".join(
         f"fragment F{n} on Item {{ ...F{n + 1} ... on Item {{ ...F{n + 1} }} }} " for n in range(levels)
     )

@@ -66,7 +66,7 @@ def test_generated_python_files_compile() -> None:
     files = generate_functions(NOTES, Catalog(), "python").files
     asynchronous = {"executors.py", "http_executor.py", "transport.py", "notes.py"}
     synchronous = {name.replace(".py", "_sync.py") for name in asynchronous}
-    shared = {"__init__.py", "errors.py", "forks.py", "protocol.py", "py.typed", "runtime.py"}
+    shared = {"__init__.py", "client_version.py", "errors.py", "forks.py", "protocol.py", "py.typed", "runtime.py"}
     assert set(files) == asynchronous | synchronous | shared
     trees = {name: ast.parse(text) for name, text in files.items() if name.endswith(".py")}
     function_names = [
