@@ -71,6 +71,20 @@ finish() {
     rm "${outputs[$1]}"
 }
 
+# run_tests OPTIONS...: run the tests, apart from the folders with inputs that aren't due. One run keeps all processors
+# busy to its end.
+run_tests() {
+    local name stamps=() ignored=()
+    for name in "${!inputs[@]}"; do
+        [[ $name == tests/* ]] || continue
+        if is_due "$name"; then stamps+=("$(find_stamp "$name")"); else ignored+=("--ignore=$name"); fi
+    done
+
+    rm -f "${stamps[@]}"
+    ./run test "$@" "${ignored[@]}" || return 1
+    for name in "${stamps[@]}"; do touch "$name"; done
+}
+
 # report: print the times and what was skipped. Fail if a stage has failed.
 report() {
     announce 'the time of each stage; some have run at the same time'
