@@ -110,6 +110,8 @@ class StatementReads:
         """The hashes of the keys that were looked for. A scan has no names, and needs none."""
         self.steps: defaultdict[Step, StepReads] = defaultdict(StepReads)
         self.is_empty = True
+        self.is_across_users = False
+        """Whether some of this was read in the nodes of all users."""
 
     def note_items(self, roots: Numbers) -> None:
         self.is_empty = False

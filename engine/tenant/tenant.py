@@ -4,7 +4,6 @@ import asyncio
 from collections.abc import AsyncGenerator, Callable, Iterable, Iterator, Mapping, Sequence, Set
 from contextlib import AbstractContextManager, contextmanager, nullcontext, suppress
 from dataclasses import replace
-from functools import lru_cache
 from pathlib import Path
 from typing import Self
 
@@ -42,6 +41,7 @@ from engine.database.read.request_times import RequestTimes
 from engine.database.read.screening_cache import ScreeningCache
 from engine.database.read.search_counts import SearchCount, SearchCounts
 from engine.database.read.slow_queries import SlowQueryLog
+from engine.database.read.type_history import TypeHistory
 from engine.database.read.version_cache import VersionCache, cache_new_items
 from engine.database.write.command_embedding import embed_command, needs_embedding
 from engine.database.write.command_masking import mask_command
@@ -139,7 +139,7 @@ class Tenant:
         self._screening_cache = ScreeningCache(
             lambda position: self.readiness.wait(ReadOptions(stores=["vectors"]), position, WORKER)
         )
-        self._read_prompt_rules = lru_cache(maxsize=1)(environment.read_prompt_rules)
+        self._type_history = TypeHistory(environment.read_prompt_rules)
         self._node_names = NodeNames(self.columns, self.parser.is_in_dictionary if self.parser else is_known_word)
         self.item_cache, self.grants = self.committer.item_cache, self.committer.grants
         self.rights = self.committer.rights
@@ -569,19 +569,19 @@ class Tenant:
 
     @property
     def prompt_rules(self) -> PromptRules:
-        return self._read_prompt_rules(self.catalog.typedefs)
+        return self._type_history.read_rules(self.catalog.typedefs)
 
     def _create_view(self, scope: Scope, index: ItemIndex) -> ReadView:
         cancellation, deadline = current_cancellation(), self.clock.monotonic() + self.limits.read_ms / 1000
         catalog = self.catalog  # Read once: the rules for prompts must be of the same types.
         return ReadView(
-            scope, index, self.adjacency, self.grants, self.properties, self.committer.key_indexes, self.stores,
+            scope, index, self.adjacency, self.rights, self.properties, self.committer.key_indexes, self.stores,
             self.property_text_index, self._plain_names, catalog, self.catalog_for, self.limits,
             lambda: cancellation.is_cancelled or self.clock.monotonic() > deadline,
             self.position_at, scope.position, self.item_cache, self.relation_cache, self._screening_cache,
-            self._node_names, self.analysis_file, label_sentences, self.embedder, self.reader,
-            self._lifecycle.missing_vector_count, self.clock.now(), self._read_prompt_rules(catalog.typedefs),
-            self.deferred_sections.count_unembedded,
+            self._node_names, self._type_history, self.analysis_file, label_sentences, self.embedder, self.reader,
+            self._lifecycle.missing_vector_count, self.clock.now(),
+            self._type_history.read_rules(catalog.typedefs), self.deferred_sections.count_unembedded,
         )  # fmt: skip
 
     async def read[T](

@@ -10,7 +10,7 @@ from memql.binder.patterns import bind_pattern, is_connected
 from memql.binder.post_filters import PostFilterCheck
 from memql.binder.procedures import bind_procedure
 from memql.binder.projections import bind_projection
-from memql.binder.requirements import bind_requirement
+from memql.binder.requirements import bind_requirement, require_match
 from memql.binder.scope import BindingContext, VariableScope
 from memql.binder.searches import bind_search
 from memql.binder.type_checker import as_list, check_operand
@@ -62,6 +62,9 @@ def _bind_part(
         is_last = index == len(part.clauses) - 1
         match clause:
             case ast.Match():
+                if clause.message is not None:
+                    requirement = require_match(clause, clause.message)
+                    clauses.append(bind_requirement(context, scope, requirement, part.clauses[:index]))
                 bound_match, scope = _bind_match(context, scope, clause)
                 clauses.append(bound_match)
             case ast.Unwind():

@@ -45,6 +45,8 @@ def describe_operator(operator: Operator) -> tuple[str, str]:
             return "Optional", ", ".join(name_of(each) for each in variables)
         case operators.Apply(variables=variables):
             return "Apply", ", ".join(name_of(each) for each in variables)
+        case operators.SubqueryApply(is_across_users=True, variable=variable):
+            return "AcrossUsers", name_of(variable)
         case operators.SubqueryApply(operation=operation, variable=variable, column=column):
             return operation.capitalize(), f"{name_of(column)} AS {name_of(variable)}" if column else name_of(variable)
         case operators.SemiJoin(node=node, is_negated=is_negated):

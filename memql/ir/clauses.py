@@ -176,11 +176,12 @@ class Project:
 @dataclass(frozen=True, slots=True)
 class Require:
     """REQUIRE: refuse the statement with `message` unless the condition is true for each row and, with `needs_row`,
-    there is one."""
+    there is one. If `is_across_users`, the condition is a subquery, which sees the typed nodes of all users."""
 
     condition: Expression
     message: Expression
     needs_row: bool
+    is_across_users: bool
     span: Span = field(compare=False, repr=False)
 
 

@@ -101,6 +101,10 @@ def _find_used(variables: Set[Variable], parts: object) -> tuple[Variable, ...]:
 
 def _lower_requirement(source: Operator, clause: ir.Require, outer_row: Operator) -> Operator:
     operator, condition = _extract_subqueries(source, clause.condition)
+    if clause.is_across_users:
+        assert isinstance(operator, operators.SubqueryApply)
+        operator = replace(operator, is_across_users=True)
+
     operator, message = _extract_subqueries(operator, clause.message)
     outer_variables = _sort_variables(visitor.free_variables(message) & traversal.row_variables(outer_row))
     return operators.Require(operator, condition, message, clause.needs_row, outer_variables, span=clause.span)

@@ -283,13 +283,15 @@ class OptionalMatch(Operator):
 
 @dataclass(frozen=True, slots=True)
 class SubqueryApply(Operator):
-    """Add to each row whether `inner` has rows for it, how many, or the list of the values of `column`."""
+    """Add to each row whether `inner` has rows for it, how many, or the list of the values of `column`. If
+    `is_across_users`, it sees the typed nodes of all users, and only tells whether there are rows."""
 
     source: Operator
     inner: Operator
     operation: Literal["exists", "count", "collect"]
     variable: Variable
     column: Variable | None = None
+    is_across_users: bool = False
 
 
 @dataclass(frozen=True, slots=True)

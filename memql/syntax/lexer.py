@@ -55,6 +55,7 @@ KEYWORD_PAIRS = {
     ("LOAD", "CSV"): "LOAD_CSV",
     ("ANY", "SHORTEST"): "ANY_SHORTEST",
     ("ALL", "SHORTEST"): "ALL_SHORTEST",
+    ("ACROSS", "USERS"): "ACROSS_USERS",
 }
 """Pairs of words that form one token. The parser splits a pair where the grammar does not accept it."""
 KEYWORDS = (RESERVED_KEYWORDS | SOFT_KEYWORDS | {"ASCENDING", "DESCENDING"}) - {"PROCEDURE"} - SCHEMA_KEYWORDS

@@ -15,6 +15,7 @@ from typing import Any
 START_RULES = ("statement", "expr")
 _VALUE_TERMINALS = frozenset(
     """IDENT QUOTED WORD INT FLOAT STRING TIME PARAMETER COUNT_ALL OPTIONAL DISTINCT ASC DESC NULLS_FIRST NULLS_LAST ALL
+    ACROSS_USERS
     DETACH CONSTRAINT CONSTRAINTS TEXT""".split()
 )
 """Terminals whose text matters. Of the others it is enough to know that the rule matched."""

@@ -58,13 +58,15 @@ def _clause(clause: ast.Clause) -> str:
     match clause:
         case ast.Match():
             text = f"{'OPTIONAL ' if clause.optional else ''}MATCH {_paths(clause.paths)}"
-            return f"{text}{_times(clause.times)}{_where(clause.where)}"
+            otherwise = "" if clause.message is None else f" ELSE {_expression(clause.message, 0)}"
+            return f"{text}{_times(clause.times)}{_where(clause.where)}{otherwise}"
         case ast.Unwind():
             return f"UNWIND {_expression(clause.source, 0)} AS {quote_name(clause.variable.name)}"
         case ast.With():
             return f"WITH {_quote_history(_projection(clause.projection))}{_where(clause.where)}"
         case ast.Require():
-            return f"REQUIRE {_expression(clause.condition, 0)} ELSE {_expression(clause.message, 0)}"
+            across = " ACROSS USERS" if clause.is_across_users else ""
+            return f"REQUIRE {_expression(clause.condition, 0)}{across} ELSE {_expression(clause.message, 0)}"
         case ast.Return():
             return f"RETURN {_projection(clause.projection)}"
         case ast.Search():

@@ -39,9 +39,9 @@ def has_mark(index: ItemIndex) -> bool:
         return False  # `memql verify` reports the damage.
 
 
-def read_declarations(index: ItemIndex) -> Iterator[Record]:
-    """Yield the records that change the catalog or the teams, in their order."""
-    for position in index.declaration_positions():
+def read_declarations(index: ItemIndex, after: int = 0) -> Iterator[Record]:
+    """Yield the records that change the catalog or the teams, in their order, from `after` a position."""
+    for position in index.declaration_positions(after):
         row = index.db.execute(f"SELECT {RECORD_COLUMNS} FROM records WHERE position = ?", (position,)).fetchone()
         record = decode_record(unpack_record(row)) if row else None
         if not isinstance(record, Record) or record.position != position:

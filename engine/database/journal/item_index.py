@@ -601,9 +601,10 @@ class ItemIndex:
             values.setdefault(self.name_of(code), {})[root] = value
         return values
 
-    def declaration_positions(self) -> list[int]:
+    def declaration_positions(self, after: int = 0) -> list[int]:
         """Return the positions of the records that change the catalog."""
-        return [position for (position,) in self.db.execute("SELECT position FROM declarations ORDER BY position")]
+        rows = self.db.execute("SELECT position FROM declarations WHERE position > ? ORDER BY position", (after,))
+        return [position for (position,) in rows]
 
 
 def _state_checksum(root: int, code: int, value: float) -> int:

@@ -72,6 +72,9 @@ _ARRAY_OVERHEAD_ROWS = 512
 _INCLUDED_COLUMNS = 3
 """Columns whose copying is part of the cost of a row: a relation and its ends."""
 
+type Observer = Callable[[LazyGraph, Iterable[Expression], Batch], None]
+"""Gets each batch from which a query computes values, with their expressions."""
+
 
 @dataclass(slots=True)
 class StepBudget:
@@ -119,8 +122,7 @@ class QueryExecution:
     """The calls that operators have recorded for PROFILE, by their identity."""
     wants_graph: bool = False
     """Whether an operator has used the graph store, or would have if it had been ready."""
-    observe: Callable[[Batch], Batch] | None = None
-    """Gets and returns each batch from which the query computes values."""
+    observe: Observer | None = None
     evaluator: Evaluator = field(init=False)
     _step_budget: StepBudget = field(init=False)
     _time_indexes: dict[ReadTime, int] = field(default_factory=dict)

@@ -4,8 +4,10 @@ Items are read in large batches when an expression first needs one, and cached f
 """
 
 from collections.abc import Callable, Mapping, Sequence
+from copy import copy
 from datetime import datetime
 from itertools import islice
+from typing import Self
 
 import numpy as np
 
@@ -57,6 +59,15 @@ class LazyGraph:
         self.views.append(view)
         self._is_past.append(past)
         return len(self.views) - 1
+
+    def map_views(self, change: Callable[[ReadView], ReadView]) -> Self:
+        """Return a graph with changed views. What it reads doesn't get into the caches of this one."""
+        graph = copy(self)
+        graph.views = list(map(change, self.views))
+        graph.view = graph.views[0]
+        graph._is_past = list(self._is_past)
+        graph._nodes, graph._relations, graph._changes, graph._end_versions = {}, {}, {}, {}
+        return graph
 
     def check(self) -> None:
         """Raise `RefusedError` if the query has exceeded its deadline or was cancelled."""

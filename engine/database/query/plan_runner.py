@@ -33,7 +33,7 @@ from engine.database.query.execution import QueryExecution
 from engine.database.query.operators.aggregation import aggregate
 from engine.database.query.operators.expand import expand
 from engine.database.query.operators.graph_match import match_pattern
-from engine.database.query.operators.requirements import check_requirement, read_all
+from engine.database.query.operators.requirements import check_requirement, read_across_users, read_all
 from engine.database.query.operators.row_operators import distinct, filter_rows, order, page, project, union, unwind
 from engine.database.query.operators.scan import scan
 from engine.database.query.operators.search import search_rows
@@ -140,7 +140,7 @@ def _dispatch(execution: QueryExecution, operator: Operator, argument: Batch) ->
     if isinstance(operator, _COPYING) and (variables := execution.required_variables.get(id(operator))) is not None:
         sources = [(batch.select(variables) for batch in source) for source in sources]
     if execution.observe and isinstance(operator, operators.Project | operators.Aggregate | operators.Unwind):
-        sources = [map(execution.observe, source) for source in sources]
+        sources = [_observe_batches(execution, operator, source) for source in sources]
     match operator:
         case operators.Unit():
             return iter((UNIT,))
@@ -162,6 +162,13 @@ def _dispatch(execution: QueryExecution, operator: Operator, argument: Batch) ->
             row_filter = partial(run_operator, execution, row_filter_plan) if row_filter_plan else None
             return search_rows(execution, operator, sources[0], candidates, row_filter)
     return _TRANSFORMS[type(operator)](execution, operator, sources[0])
+
+
+def _observe_batches(execution: QueryExecution, operator: Operator, batches: Iterator[Batch]) -> Iterator[Batch]:
+    assert execution.observe
+    for batch in batches:
+        execution.observe(execution.graph, traversal.expressions(operator), batch)
+        yield batch
 
 
 _COPYING = (
@@ -316,7 +323,10 @@ def _evaluate_subquery(
     execution: QueryExecution, operator: operators.SubqueryApply, source: Iterator[Batch]
 ) -> Iterator[Batch]:
     for batch in source:
-        if operator.column is None:
+        if operator.is_across_users:
+            with read_across_users(execution, operator) as wide_execution:
+                column = create_column(_count_rows(wide_execution, operator, batch) > 0)
+        elif operator.column is None:
             counts = _count_matches(execution, operator, batch)
             column = create_column(counts > 0 if operator.operation == "exists" else counts)
         else:

@@ -76,6 +76,16 @@ def create_draft_view(
     return DraftView(**values, stored=view, written_items=items, written_relations=relations)
 
 
+def widen_view(view: ReadView) -> ReadView:
+    """Return the view with the typed nodes of all users, for a condition ACROSS USERS."""
+    if not isinstance(view, DraftView):
+        return replace(view, scope=view.rights.add_typed_nodes(view.scope, view.catalog, view.index))
+
+    stored = widen_view(view.stored)
+    shared = _add_new_nodes(stored.scope, view.written_items.values())
+    return replace(view, stored=stored, scope=replace(view.scope, principal=stored.scope.principal, shared=shared))
+
+
 def _add_new_nodes(scope: Scope, items: Iterable[ItemState]) -> SharedAccess:
     """Return the access with the nodes that the statement has created for others."""
     new = [item for item in items if item.dense >= scope.count and not scope.principal.can_see(item.owner, item.domain)]

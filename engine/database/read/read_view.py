@@ -19,6 +19,7 @@ from engine.database.projections.columns.grants import Grants
 from engine.database.projections.columns.key_index import KeyIndexes
 from engine.database.projections.columns.plain_names import PlainNameCollector
 from engine.database.projections.columns.property_cache import PropertyColumns
+from engine.database.projections.columns.rights import Rights
 from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.projections.columns.visibility import Scope, visible_owners
 from engine.database.projections.stores import Stores
@@ -26,6 +27,7 @@ from engine.database.projections.texts.property_text import PropertyTextIndex
 from engine.database.projections.texts.word_query import WordQuery
 from engine.database.read.node_names import NodeNames
 from engine.database.read.screening_cache import ScreeningCache
+from engine.database.read.type_history import TypeHistory
 from engine.database.read.version_cache import VersionCache
 from engine.embedding.contract import Embedder
 from engine.limits import Limits
@@ -61,7 +63,7 @@ class ReadView:
     scope: Scope
     index: ItemIndex
     adjacency: Adjacency
-    grants: Grants
+    rights: Rights
     properties: PropertyColumns
     key_indexes: KeyIndexes
     stores: Stores
@@ -77,6 +79,7 @@ class ReadView:
     relation_cache: VersionCache[RelationState]
     screening_cache: ScreeningCache
     node_names: NodeNames
+    type_history: TypeHistory
     analysis_file: AnalysisFile
     label_sentences: Callable[[ReadView, ItemState], Sequence[tuple[str, Mapping[str, float]]]]
     """Returns the sentences of an item with their labels. The memory provides it, for a function of MemQL."""
@@ -102,6 +105,10 @@ class ReadView:
     @property
     def position(self) -> int:
         return self.scope.position
+
+    @property
+    def grants(self) -> Grants:
+        return self.rights.grants
 
     @property
     def own_catalog(self) -> Catalog:

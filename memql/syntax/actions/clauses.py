@@ -103,9 +103,11 @@ def part(parts: list[RuleResult], span: Span) -> RuleResult:
 @action()
 def match(parts: list[RuleResult], span: Span) -> RuleResult:
     paths = tuple(part for part in parts if isinstance(part, ast.PathPattern))
-    return ast.Match(
-        paths, where_condition(parts), has_token(parts, "OPTIONAL"), find_part(parts, ast.ReadTimes), span=span
-    )
+    is_optional = has_token(parts, "OPTIONAL")
+    message = role_value(parts, "otherwise")
+    if is_optional and message is not None:
+        raise syntax_error("Q006", "OPTIONAL MATCH never refuses", "leave out OPTIONAL, or the ELSE", message.span)
+    return ast.Match(paths, where_condition(parts), is_optional, find_part(parts, ast.ReadTimes), message, span=span)
 
 
 ACTIONS["where"] = lambda parts, span: WhereClause(parts[0])
@@ -123,7 +125,7 @@ def with_(parts: list[RuleResult], span: Span) -> RuleResult:
 
 @action()
 def require(parts: list[RuleResult], span: Span) -> RuleResult:
-    return ast.Require(parts[0], parts[1], span=span)
+    return ast.Require(parts[0], parts[-1], has_token(parts, "ACROSS_USERS"), span=span)
 
 
 @action("return")

@@ -216,9 +216,9 @@ def _create_subquery(
     """Return an EXISTS or COUNT. A query that is a single MATCH becomes a pattern."""
     if isinstance(content, ast.PatternSubquery):
         return replace(content, operation=operation, span=span)
-    clauses = content.parts[0].clauses
-    if len(content.parts) == len(clauses) == 1 and isinstance(clauses[0], ast.Match) and not clauses[0].optional:
-        return ast.PatternSubquery(operation, clauses[0].paths, clauses[0].where, times=clauses[0].times, span=span)
+    match content.parts:
+        case [ast.Part(clauses=[ast.Match(optional=False, message=None) as clause])]:
+            return ast.PatternSubquery(operation, clause.paths, clause.where, times=clause.times, span=span)
     return ast.Subquery(operation, content, span=span)
 
 

@@ -18,12 +18,13 @@ from memql.syntax.ast.write_verbs import Transactions, UnsupportedClause, Update
 
 @dataclass(frozen=True, slots=True)
 class Match(SyntaxNode):
-    """`MATCH` or `OPTIONAL MATCH`."""
+    """`MATCH` or `OPTIONAL MATCH`. With `ELSE message`, a row without a match refuses the statement."""
 
     paths: tuple[PathPattern, ...]
     where: Expression | None = None
     optional: bool = False
     times: ReadTimes | None = None
+    message: Expression | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,10 +73,11 @@ class With(SyntaxNode):
 
 @dataclass(frozen=True, slots=True)
 class Require(SyntaxNode):
-    """`REQUIRE condition ELSE message`."""
+    """`REQUIRE condition ELSE message`, with `ACROSS USERS` before the ELSE if `is_across_users`."""
 
     condition: Expression
     message: Expression
+    is_across_users: bool = False
 
 
 @dataclass(frozen=True, slots=True)

@@ -39,6 +39,11 @@ def boats(tmp_path_factory):
             "REQUIRE false ELSE reduce(t = 'x', i IN range(1, 11) | t + t) RETURN 1",
             "x" * (MAX_MESSAGE_CHARACTERS - 1) + "…",
         ),
+        # Each row needs a match, and the message has the values of that row.
+        ("MATCH (b:Boat {id: 9}) ELSE 'none' RETURN count(*)", "none"),
+        ("UNWIND [1, 7, 2] AS id MATCH (b:Boat {id: id}) ELSE 'no boat ' + id SET b.crew = 1", "no boat 7"),
+        ("MATCH (b:Boat) MATCH (b)-->(s) WHERE s:Sail ELSE 'bare ' + b.id RETURN s LIMIT 0", "bare 3"),
+        ("MATCH (b:Boat) CALL (b) { MATCH (b)-->(s) ELSE 'bare' SET s.a = 1 } IN TRANSACTIONS", "bare"),
         # What follows changes nothing.
         (f"{MANY} REQUIRE i < 40000 ELSE 'last' RETURN i LIMIT 1", "last"),
         (f"{MANY} REQUIRE i < 40000 ELSE 'first' REQUIRE false ELSE 'second' RETURN i", "first"),
@@ -97,6 +102,10 @@ def test_rows_pass_unchanged(boats, text, rows):
         ("REQUIRE true RETURN 1", "Q001"),
         ("FOREACH (i IN [1] | REQUIRE true ELSE 'no' CREATE ())", "Q001"),
         ("REQUIRE true ELSE 'no'", "Q006"),
+        ("OPTIONAL MATCH (b:Boat) ELSE 'no' RETURN b", "Q006"),
+        ("MATCH (b:Boat) ELSE b.name RETURN b", "Q104"),
+        ("MATCH (b:Boat) WHERE EXISTS { MATCH (b)-->() ELSE 'no' } RETURN b", "Q501"),
+        ("REQUIRE EXISTS { MATCH (b:Boat) REQUIRE false ELSE b.name } ACROSS USERS ELSE 'no' RETURN 1", "Q501"),
         ("REQUIRE 1 ELSE 'no' RETURN 1", "Q201"),
         ("REQUIRE true ELSE 1 RETURN 1", "Q201"),
         ("MATCH (b:Boat) REQUIRE count(*) > 0 ELSE 'no' RETURN 1", "Q301"),

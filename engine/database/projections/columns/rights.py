@@ -91,6 +91,16 @@ class Rights:
         authored = self._find_labelled(catalog.list_own_kinds(), labels, count, index, is_shared=True)
         return replace(scope, authored=authored.versions, present=position)
 
+    def add_typed_nodes(self, scope: Scope, catalog: Catalog, index: ItemIndex) -> Scope:
+        """Return the scope with the typed nodes of all users and teams, and with their authors."""
+        labels = frozenset(node.label for node in catalog.types.nodes if node.domain != "organization")
+        reach = Reach(scope.principal.reach.team_owners, labels, catalog.list_own_kinds())
+        labelled = self._find_labelled(reach.kinds, labels, scope.count, index, is_shared=False)
+
+        principal = replace(scope.principal, reach=reach, is_staff=True)
+        shared = replace(scope.shared, granted=labelled.versions, nodes=labelled.versions, node_owners=labelled.owners)
+        return replace(scope, principal=principal, shared=shared)
+
     def find_access(self, principal: Principal, now: int, index: ItemIndex) -> SharedAccess:
         """Return the private items of others that a resolved principal may read, apart from those of its teams."""
         count = self._columns.count

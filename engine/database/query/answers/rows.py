@@ -24,7 +24,7 @@ from engine.model.answer_query import MAX_LINKED_NODES, AnswerQuery
 from engine.model.state import ItemState
 from engine.runtime.refusals import unwrap
 from memql.catalog.statistics import Statistics
-from memql.ir import Variable
+from memql.ir import Expression, Variable
 from memql.planner.operators import Operator
 from memql.text.cleaning import clean_value
 
@@ -163,7 +163,7 @@ class _SourceNodes:
         execution.required_variables = {}  # `count(*)` needs no column.
         return collect_rows(execution, plan, columns, selected_rows=range(self._view.limits.answer_rows + 1))
 
-    def _add(self, batch: Batch) -> Batch:
+    def _add(self, _graph: LazyGraph, _expressions: Iterable[Expression], batch: Batch) -> None:
         for column in batch.columns.values():
             if isinstance(column, Nodes):
                 self.mask[column.numbers] = True
@@ -171,7 +171,6 @@ class _SourceNodes:
                 self._add_ends(column.numbers[column.numbers > 0])
             elif isinstance(column, RelationChains):
                 self._add_ends(np.fromiter(chain.from_iterable(filter(None, column.chains)), np.int64))
-        return batch
 
     def _add_ends(self, rows: Numbers) -> None:
         for end in ("source", "target"):

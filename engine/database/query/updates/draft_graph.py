@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from copy import copy
 from dataclasses import dataclass, replace
 from datetime import datetime
-from typing import Any
+from typing import Any, Self
 from weakref import WeakValueDictionary
 
 import numpy as np
@@ -157,6 +157,13 @@ class DraftGraph(LazyGraph):
         self.view = self.views[0] = create_draft_view(
             self.stored, _read_states(nodes), _read_states(relations), _find_deleted(nodes), _find_deleted(relations)
         )
+
+    def map_views(self, change: Callable[[ReadView], ReadView]) -> Self:
+        graph = super().map_views(change)
+        graph.stored = change(self.stored)
+        graph._held_nodes = self._held_nodes.copy()
+        graph._held_relations = self._held_relations.copy()
+        return graph
 
     def find_current[E: (Node, Relation)](self, entity: E) -> E | None:
         """Return the object for a version of any time; None if the node or relation is no longer visible."""

@@ -2,7 +2,7 @@
 
 If none has, the statement would read the same now, so its record may follow them as if it had run alone: statements are
 serializable in the order of the journal. A conflict may be reported where there is none, but never the reverse. What
-the principal can't see doesn't conflict.
+the statement can't see doesn't conflict.
 """
 
 from collections.abc import Iterator, Sequence
@@ -59,6 +59,10 @@ class _ConflictCheck:
             return True
         return self._has_read_items(record) or any(map(self._has_read_relation, self._list_relations(record)))
 
+    def _can_read(self, item: ItemState) -> bool:
+        is_own_kind = self._view.catalog.is_own_kind(item.kind)
+        return self._principal.can_read(item) or (self._reads.is_across_users and is_own_kind)
+
     # Items
 
     def _has_read_items(self, record: Record) -> bool:
@@ -90,7 +94,7 @@ class _ConflictCheck:
 
     def _has_read_item(self, item: ItemState) -> bool:
         reads = self._reads
-        if not self._principal.can_read(item):
+        if not self._can_read(item):
             return False
         if any(_is_found(item, lookup, key_hashes) for lookup, key_hashes in reads.lookups.items()):
             return True
@@ -130,7 +134,7 @@ class _ConflictCheck:
 
         # If the end has fitted only before, its own change is the conflict.
         origin_node, end_node = map(self._view.item_by_root, (origin, end))
-        is_visible = self._principal.can_read(origin_node) and self._principal.can_read(end_node)
+        is_visible = self._can_read(origin_node) and self._can_read(end_node)
         return is_visible and _is_found(end_node, step.end, taken.end_keys)
 
 
