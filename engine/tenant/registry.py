@@ -91,8 +91,8 @@ class TenantRegistry:
         self._entries: dict[str, _TenantEntry] = {}
         self._condition = threading.Condition()
         self._use_count = 0
-        self.on_open: Callable[[Tenant], None] = lambda tenant: None
-        """Is called with each tenant that was opened, on the thread that did it."""
+        self.open_listeners: list[Callable[[Tenant], None]] = []
+        """They are called with each tenant that was opened, on the thread that did it."""
         self._root = data_directory / "tenants"
         create_directory(self._root)
         self.source = source or LocalTenants(self._root)
@@ -212,7 +212,8 @@ class TenantRegistry:
             self._entries[name].tenant = tenant
             self._condition.notify_all()
             self._lend(self._entries[name], tenant)
-        self.on_open(tenant)
+        for listener in self.open_listeners:
+            listener(tenant)
         return tenant
 
     def _lend(self, entry: _TenantEntry, tenant: Tenant) -> Tenant:

@@ -24,7 +24,7 @@ def doctor(
     ] = None,
     output_format: FormatOption = "table",
 ) -> None:
-    """Check settings, models, disk, permissions, keys, access, backups, erasure, load, proxy and etcd; say what to do.
+    """Check settings, models, disk, permissions, keys, access, types, backups, erasure, load, proxy and etcd.
 
     Run it as the server's user, with its settings and variables. It changes no data, and a server may be running. A
     model behind an API is called once.
@@ -52,13 +52,13 @@ def doctor(
 
 
 def _run_checks(settings: Settings, url: str | None) -> Iterator[tuple[str, Finding]]:
-    from server.diagnosis import cluster, files, languages, load, model_backlog, models, network, partitions
+    from server.diagnosis import cluster, files, languages, load, model_backlog, models, network, partitions, types
     from server.diagnosis.finding import Finding
 
     checks = {
         "settings": network.check_settings, "access": network.check_access, "disk": files.check_disk,
         "permissions": files.check_permissions, "keys": files.check_keys, "tenants": files.check_tenants,
-        "partitions": partitions.check_partitions,
+        "partitions": partitions.check_partitions, "types": types.check_types,
         "backups": files.check_backups, "embedder": models.check_embedder, "languages": languages.check_languages,
         "parser": models.check_parser, "language model": models.check_language_model,
         "model budget": partitions.check_model_budget,

@@ -123,24 +123,24 @@ def _report(plan: SplitPlan, *, drop_links: bool, notes: Iterable[str]) -> None:
     """Print the plan. Exit if something crosses that may not be left out, or if a mutation would break."""
     from server.typedefs.reviews import review_split
 
-    review = review_split(plan.catalog)
+    broken_mutations = review_split(plan.catalog)
     sizes = zip(plan.partitions.partitions, plan.count_places(), strict=True)
     names = "partition", "users", "item versions", "relation versions"
     print_rows([dict(zip(names, (str(partition), *counts), strict=True)) for partition, counts in sizes], "table")
-    for note in (*notes, *review.warnings):
+    for note in notes:
         typer.echo(note)
     if ids := sorted(plan.derived_shared_ids):
         typer.echo(f"Shared items that will stay if their private source is erased: {len(ids):,}, such as {ids[0]}")
     for name, each in plan.crossings.items():
         verdict = "In the way" if each.blocks else "To be left out"
         typer.echo(f"{verdict}: {name}: {each.count:,}, such as {'; '.join(each.examples)}")
-    for mutation in review.broken:
+    for mutation in broken_mutations:
         typer.echo(f"In the way: {mutation}")
     if groups := plan.suggest_groups():
         typer.echo("These options keep their users together:")
         for name, users in groups.items():
             typer.echo(f"  --group {quote(name + '=' + ','.join(users))}")
-    if review.broken:
+    if broken_mutations:
         exit_with_problems(["nothing was changed: these mutations would fail; apply types with others first"])
     if any(each.blocks for each in plan.crossings.values()):
         exit_with_problems(["nothing was changed: put these users into groups, or end what connects them"])

@@ -43,6 +43,7 @@ from server.config.embedder_choice import create_reader, end_requests
 from server.config.fact_extractor_choice import MISSING_PARSER_NOTICE, choose_fact_extractor, create_parser
 from server.config.listener import accepted_hosts, is_host_accepted, normalize_base_path
 from server.config.settings import LoadedSettings, Settings
+from server.diagnosis.types import StoredErrorLog
 from server.graphql.context_queue import LOCAL_CONCURRENCY, REMOTE_CONCURRENCY, ContextQueue
 from server.graphql.executable_schema import INTERNAL_ERROR, Schema
 from server.graphql.journal_calls.webhooks import create_handlers
@@ -389,6 +390,7 @@ def make_app_from_settings(
         peers.tenants if peers else None,
         is_shared=isinstance(peers, ServerProcess),
     )
+    registry.open_listeners.append(StoredErrorLog().notice_open)
     app = make_app(settings, registry, clock, schema=schema, in_process=in_process, peers=peers)
     if parser is None and settings.fact_extractor == "auto" and not settings.has_language_model:
         app.state.tenants.notices = (MISSING_PARSER_NOTICE,)

@@ -67,7 +67,8 @@ class HomeCopier:
 
     def start(self) -> None:
         """Copy in the background from now on."""
-        self._loop, self._registry.on_open = asyncio.get_running_loop(), self.notice_open
+        self._loop = asyncio.get_running_loop()
+        self._registry.open_listeners.append(self.notice_open)
         for tenant in self._registry.open_tenants():
             self.notice_open(tenant)
 

@@ -18,7 +18,6 @@ from server.config.request_limits import RequestLimits
 from server.typedefs.computed import compute_values
 from server.typedefs.definitions import NodeType, TypeDefinitions
 from server.typedefs.parser import parse_typedefs
-from server.typedefs.reviews import assume_catalog
 from server.typedefs.source_reader import INVALID_TYPEDEFS, UNSUPPORTED_DIRECTIVE, find_span
 from server.typedefs.statement_checks import ComputedFieldChecker, to_property_type
 
@@ -75,7 +74,7 @@ def check_in_tenant(view: ReadView, types: TypeDefinitions) -> Refusal | None:
 
 def assume_types(view: ReadView, types: TypeDefinitions) -> ReadView:
     """Return the view with the catalog that it would have if the types were applied."""
-    return replace(view, catalog=assume_catalog(view.own_catalog, types))
+    return replace(view, catalog=types.assume_in(view.own_catalog))
 
 
 def _has_calls(view: ReadView) -> bool:

@@ -8,6 +8,7 @@ from typing import Literal
 import orjson
 
 from memql.catalog.access_rules import NO_RULE, AccessRule, Audience, Operation
+from memql.catalog.catalog import Catalog
 from memql.catalog.type_constraints import (
     NO_RANGE,
     NameProperty,
@@ -20,6 +21,7 @@ from memql.catalog.type_constraints import (
     ValueConstraint,
 )
 from memql.errors import Span
+from memql.types.plain_nodes import PlainNames
 from memql.types.values import Value, to_plain_json
 
 SCALARS: Mapping[str, ScalarName] = {
@@ -273,6 +275,13 @@ class TypeDefinitions:
         type_ = self.nodes.get(type_name) or self.relation_properties.get(type_name)
         fields: Iterable[Field] = type_.fields if isinstance(type_, NodeType) else type_.properties if type_ else ()
         return next((each.span for each in fields if each.name == name), None)
+
+    def assume_in(self, catalog: Catalog) -> Catalog:
+        """Return the catalog that a tenant would have if the types were applied."""
+        constraints = self.build_constraints()
+        names = (catalog.plain_names or PlainNames()).union(constraints.names)
+        kinds = catalog.with_types(self.text, constraints).kinds
+        return replace(catalog, kinds=kinds, types=constraints, plain_names=names)
 
     def build_constraints(self) -> TypeConstraints:
         nodes = self.nodes.values()

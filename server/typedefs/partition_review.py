@@ -6,6 +6,7 @@ from memql import ir
 from memql.catalog.catalog import Catalog
 from memql.ir import updates
 from memql.ir.visitor import walk_ir
+from server.typedefs.condition_review import list_wide_requirements
 from server.typedefs.definitions import NodeType, OwnField, TypeDefinitions
 from server.typedefs.statement_review import Finding
 from server.typedefs.value_shapes import RelationShape, ValueShapes
@@ -17,10 +18,18 @@ class PartitionReview:
     def __init__(self, types: TypeDefinitions, catalog: Catalog, field: OwnField, query: ir.Query) -> None:
         self._types = types
         self._field = field
+        self._query = query
         self._parts = list(walk_ir(query))
         self._shapes = ValueShapes(types, catalog, field, query)
 
-    def find_failure(self) -> Finding | None:
+    def list_findings(self) -> Iterator[Finding]:
+        yield from filter(None, [self._find_failure()])
+        if list_wide_requirements(self._query):
+            message = "with partitions, no condition can be checked ACROSS USERS"
+            yield Finding("error", message, "keep what users compete for in shared nodes")
+        yield from self._list_unchecked_relations()
+
+    def _find_failure(self) -> Finding | None:
         """Return why calls would be refused with `SPANS_PARTITIONS`."""
         written = list(self._list_written())
         shared = sorted(node.name for node in written if not node.is_private)
@@ -35,7 +44,7 @@ class PartitionReview:
             return Finding("warning", message, "read the private nodes in a query, and pass their values as arguments")
         return None
 
-    def list_weakened_rules(self) -> Iterator[Finding]:
+    def _list_unchecked_relations(self) -> Iterator[Finding]:
         """Yield the single relations of shared nodes that users of different partitions could each get."""
         templates = (part for part in self._parts if isinstance(part, updates.RelationTemplate))
         shapes = (shape for template in templates for shape in self._shapes.find(ir.local(template.variable)))
@@ -45,8 +54,8 @@ class PartitionReview:
             near, far = (source, target) if field.direction == "out" else (target, source)
             is_exclusive = not (field.type.is_list or near.is_private) and far.is_private
             if is_exclusive and (source, field.relation_type, target) in created:
-                message = f"`{near.name}.{field.name}` is a single node only within each partition"
-                yield Finding("warning", message, f"if that matters, make `{far.name}` a type of a team")
+                message = f"`{near.name}.{field.name}` would be a single node only within each partition"
+                yield Finding("error", message, f"make the field a list, or `{far.name}` a type of a team")
 
     def _list_written(self) -> Iterator[NodeType]:
         for part in self._parts:

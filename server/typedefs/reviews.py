@@ -1,7 +1,6 @@
 """Review all statements of a file, and say what follows for applying it or for a split: refusals and warnings."""
 
 from collections.abc import Iterator
-from dataclasses import replace
 from typing import NamedTuple
 
 from engine.database.write.decide.validation import MAX_PROBLEMS
@@ -9,8 +8,8 @@ from memql import ir
 from memql.catalog.catalog import Catalog
 from memql.compiler import compile_query
 from memql.errors import Problem, Reason, Refusal
-from memql.types.plain_nodes import PlainNames
 from server.typedefs.computed import COMPUTED_FIELD, build_query
+from server.typedefs.condition_review import ConditionReview, list_wide_requirements
 from server.typedefs.definitions import ComputedField, OwnField, TypeDefinitions
 from server.typedefs.parser import parse_typedefs
 from server.typedefs.partition_review import PartitionReview
@@ -31,16 +30,8 @@ class _Statement(NamedTuple):
     query: ir.Query
 
 
-def assume_catalog(catalog: Catalog, types: TypeDefinitions) -> Catalog:
-    """Return the catalog that the tenant would have if the types were applied."""
-    constraints = types.build_constraints()
-    names = (catalog.plain_names or PlainNames()).union(constraints.names)
-    kinds = catalog.with_types(types.text, constraints).kinds
-    return replace(catalog, kinds=kinds, types=constraints, plain_names=names)
-
-
 def review_change(catalog: Catalog, old: TypeDefinitions | None, new: TypeDefinitions) -> Review | Refusal:
-    """Return a refusal for near misses of declared names. A file that the tenant has already stays valid."""
+    """Return a refusal for the errors of statements. A file that the tenant has already stays valid."""
     findings = list(_list_findings(catalog, new))
     errors = [
         Problem(COMPUTED_FIELD, f"`{statement.name}`: {finding.message}", "", finding.hint, statement.field.span)
@@ -66,34 +57,45 @@ def review_change(catalog: Catalog, old: TypeDefinitions | None, new: TypeDefini
     return review
 
 
-def review_split(catalog: Catalog) -> Review:
-    """Return what partitions would do to the mutations of a tenant."""
-    review = Review([], [])
+def review_split(catalog: Catalog) -> list[str]:
+    """Return the mutations of a tenant that partitions would break, each with the reason."""
     types = parse_typedefs(catalog.typedefs)
     if isinstance(types, Refusal):
-        return review
+        return []
 
-    for statement in _compile_all(catalog, types):
-        if isinstance(statement.field, OwnField) and statement.query.writes:
-            partitions = PartitionReview(types, catalog, statement.field, statement.query)
-            review.warnings.extend(_format(statement, finding) for finding in partitions.list_weakened_rules())
-            if failure := partitions.find_failure():
-                review.broken.append(_format(statement, failure))
-    return review
+    return [
+        _format(statement, finding)
+        for statement in _compile_all(catalog, types)
+        if isinstance(statement.field, OwnField) and statement.field.is_mutation
+        for finding in PartitionReview(types, catalog, statement.field, statement.query).list_findings()
+    ]
+
+
+def list_stored_errors(catalog: Catalog) -> list[str]:
+    """Return what a tenant's types would be refused for if they were new. They keep their meaning until they change."""
+    types = parse_typedefs(catalog.typedefs)
+    if isinstance(types, Refusal):
+        return []
+
+    findings = _list_findings(catalog, types)
+    return [_format(statement, finding) for statement, finding in findings if finding.severity == "error"]
 
 
 def _list_findings(catalog: Catalog, types: TypeDefinitions) -> Iterator[tuple[_Statement, Finding]]:
     for statement in _compile_all(catalog, types):
         findings = StatementReview(types, catalog, statement.field, statement.query).list_findings()
+        if isinstance(statement.field, OwnField) and statement.field.is_mutation:
+            findings += ConditionReview(types, catalog, statement.field, statement.query).list_findings()
+        elif list_wide_requirements(statement.query):
+            findings.append(Finding("error", "it checks a condition ACROSS USERS", "only a mutation may"))
         if catalog.partitions and isinstance(statement.field, OwnField):
-            partitions = PartitionReview(types, catalog, statement.field, statement.query)
-            findings += filter(None, (partitions.find_failure(), *partitions.list_weakened_rules()))
+            findings += PartitionReview(types, catalog, statement.field, statement.query).list_findings()
         yield from ((statement, finding) for finding in findings)
 
 
 def _compile_all(catalog: Catalog, types: TypeDefinitions) -> Iterator[_Statement]:
     """Yield the statements that compile. `ComputedFieldChecker` reports the others."""
-    catalog = assume_catalog(catalog, types)
+    catalog = types.assume_in(catalog)
     for name, field, text in _list_texts(types):
         compiled = compile_query(text, catalog)
         if not isinstance(compiled, Refusal):

@@ -22,6 +22,7 @@ from memql.types.plain_nodes import ACCESS_PROPERTIES
 from memql.types.values import Value
 from server.typedefs.definitions import (
     NUMBERS,
+    TIMES,
     ComputedField,
     FieldType,
     NodeType,
@@ -32,7 +33,7 @@ from server.typedefs.definitions import (
 from server.typedefs.value_shapes import RelationShape, Shape, ValueShapes
 
 type Severity = Literal["error", "warning", "remark"]
-"""An error is a near miss of a declared name. A remark may be intended, so it counts only if a change causes it."""
+"""An error refuses a new file. A remark may be intended, so it counts only if a change causes it."""
 type _Entries = Mapping[str, Sequence[Shape]]
 
 _NODE_NAMES = frozenset({*ACCESS_PROPERTIES, *TIME_PROPERTIES, *COMMON_PROPERTIES, *STATE})
@@ -56,6 +57,8 @@ class StatementReview:
         self._writes = query.writes
         self._parts = list(walk_ir(query))
         self._shapes = ValueShapes(types, catalog, field, query)
+        creations = (part for part in self._parts if isinstance(part, updates.Create))
+        self._created = {variable for creation in creations for variable in updates.new_variables(creation)}
 
     def list_findings(self) -> list[Finding]:
         findings: list[Finding] = []
@@ -69,21 +72,26 @@ class StatementReview:
         match part:
             case ir.Property(operand, name) | ir.Index(operand, ir.Constant(str(name))):
                 yield from self._check_name(self._shapes.find(operand), name)
+            case ir.Comparison(_, _, ir.Constant(None)) | ir.Comparison(_, ir.Constant(None)):
+                yield Finding("error", "a comparison with null is never true", "write IS NULL or IS NOT NULL")
             case ir.Comparison("=" | "<>", left, right) | ir.Call("IN", (left, right)):
                 sides = self._shapes.find(left), self._shapes.find(right)
                 yield from self._check_choices(*sides)
                 yield from self._check_choices(*reversed(sides))
+                yield from _check_equality(*sides)
 
     def _check_write(self, part: object) -> Iterator[Finding]:
         match part:
             case updates.SetProperties(target, values):
                 yield from self._check_entries(self._shapes.find(target), self._read_entries(values) or {})
+                yield from self._check_timestamps(target, "update")
             case updates.NodeTemplate(kind=kind) | updates.RelationTemplate(kind=kind) if kind:
                 holders = self._shapes.find(ir.local(part.variable))
                 entries = self._read_entries(part.properties)
                 yield from self._check_entries(holders, entries or {})
                 if entries is not None:
                     yield from self._check_required(holders, entries)
+                    yield from self._check_timestamps(ir.local(part.variable), "create", entries)
             case updates.PathTemplate():
                 for left, relation, right in zip(part.nodes, part.relations, part.nodes[1:], strict=False):
                     yield from self._check_ends(left, relation, right)
@@ -217,6 +225,18 @@ class StatementReview:
                 message = f"a new {_describe([holder])} needs `{name}`, which the statement never sets"
                 yield Finding("warning", message, "such a write is refused: set it, or give the field a `@default`")
 
+    def _check_timestamps(
+        self, target: ir.Expression, operation: str, given: Collection[str] = ()
+    ) -> Iterator[Finding]:
+        """Only the generated mutations set these. A query for what has changed would miss the node."""
+        is_new = isinstance(target, ir.Local) and target.variable in self._created
+        for holder in () if is_new and operation == "update" else self._shapes.find(target):
+            fields = self._shapes.list_fields(holder) or ()
+            names = {field.property for field in fields if operation in field.timestamps}.difference(given)
+            for name in sorted(self._remove_assigned(holder, names)):
+                message = f"it {operation}s a {_describe([holder])}, but never sets `{name}`, which has `@timestamp`"
+                yield Finding("error", message, "set it to the present time, as by `datetime()`")
+
     def _remove_assigned(self, holder: Shape, names: set[str]) -> set[str]:
         """Return those of the properties that no SET may give to such a node or relation."""
         for part in self._parts:
@@ -266,6 +286,15 @@ class StatementReview:
 
     def _list_nodes(self, expression: ir.Expression) -> list[NodeType]:
         return [shape for shape in self._shapes.find(expression) if isinstance(shape, NodeType)]
+
+
+def _check_equality(left: Sequence[Shape], right: Sequence[Shape]) -> Iterator[Finding]:
+    """Refuse a comparison that is never true. A condition that looks for a conflict by it would find none."""
+    match left, right:
+        case [PropertyField(type=first)], [PropertyField(type=second)]:
+            if first.name != second.name and first.name in TIMES and second.name in TIMES:
+                message = f"a `{first.name}` never equals a `{second.name}`"
+                yield Finding("error", message, "convert one with date(…) or datetime(…)")
 
 
 def _check_right(node: NodeType, rule: AccessRule, operation: Operation, subject: str) -> Iterator[Finding]:

@@ -5,11 +5,17 @@ import json
 from pathlib import Path
 
 import pytest
+from structlog.testing import capture_logs
 
+from engine.model.catalog_commands import DeclareTypes
+from engine.model.principal import Principal
 from server.cli.options import ExitCode
 from server.config.settings import Settings
 from server.diagnosis.network import check_public_address, check_settings
+from server.diagnosis.types import StoredErrorLog
+from server.typedefs.parser import parse_typedefs
 from tests.harness.clients.backup_commands import run
+from tests.harness.clients.typed_api import TypedApi, codes
 from tests.harness.embedding_api import serve_api, status_response
 from tests.harness.servers.free_ports import find_free_ports
 from tests.server.conftest import needs_owner
@@ -43,6 +49,28 @@ def test_remedies_end_the_findings(data: Path, tmp_path: Path) -> None:
     assert run("backup", "--data", data, "--set", settings[1]).exit_code == ExitCode.OK
     assert diagnose(data, *settings) == {}
     assert diagnose(data, *settings, "backup.interval_minutes=1e-9")["backups"][0].startswith("problem")
+
+
+async def test_stored_condition_without_an_owner_keeps_its_meaning_and_is_named(data: Path, open_server) -> None:
+    text = """type Booking @node { room: Int }
+        type Mutation {
+            book: Int @cypher(statement: "REQUIRE NOT EXISTS { (:Booking) } ELSE 'no' CREATE (:Booking)") }"""
+    async with open_server() as caller:
+        with caller.tenants.use("default") as tenant:
+            command = DeclareTypes(text=text, constraints=parse_typedefs(text).build_constraints())
+            await tenant.write(command, Principal("local", admin=True))
+            with capture_logs() as log:
+                StoredErrorLog().notice_open(tenant)
+
+        api = TypedApi(caller.http)
+        await api.apply(text)
+        for user in ("ida", "jon"):
+            await api.acting_for(user).ask("mutation { book }")
+        assert codes(await api.try_types(f"{text} type Room @node {{ number: Int }}")) == ["COMPUTED_FIELD"]
+
+    (finding,) = (await asyncio.to_thread(diagnose, data))["types"]
+    assert "`Mutation.book`: it decides by the absence" in finding
+    assert [entry["problem"] in finding for entry in log] == [True]
 
 
 def test_nothing_is_created(tmp_path: Path) -> None:
