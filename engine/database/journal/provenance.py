@@ -10,7 +10,7 @@ import struct
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, NamedTuple
 
 import orjson
 
@@ -34,6 +34,11 @@ _RECORDS_WITH_PREVIOUS_HASH = """
         (SELECT b.hash FROM records b WHERE b.position < r.position ORDER BY b.position DESC LIMIT 1)
     FROM records r WHERE r.position IN (SELECT value FROM json_each(?))
 """
+_RECORDS_OF_COMMAND = """
+    SELECT position FROM records WHERE position IN (SELECT value FROM json_each(?)) AND instr(header, ?)
+    ORDER BY position
+"""
+_STATEMENT_EVENT = b'{"t":"curated"'
 _NO_FRAME = (0, (b"", None))
 _HEX_LENGTH = 64
 """Hexadecimal characters of one digest in a header."""
@@ -57,6 +62,12 @@ class VersionChange:
     reason: str
 
 
+class _Origin(NamedTuple):
+    actor: str
+    command: str
+    statement: str | None
+
+
 def read_creations(db: sqlite3.Connection, states: Sequence[VersionState]) -> dict[int, VersionChange]:
     """Return the change that created each of these versions, by dense id or row. All must be items, or all relations.
     Raises `JournalError` if a record is damaged."""
@@ -75,22 +86,52 @@ def read_endings(db: sqlite3.Connection, states: Sequence[VersionState]) -> dict
 
 
 class RecordActors:
-    """The actors of records, for one read. The many versions of a bulk write cost one look at its record."""
+    """Who has written records and how, for one read. The many versions of a bulk write cost one look at its record.
+    The methods raise `JournalError` if a record is damaged or missing."""
 
     def __init__(self, db: sqlite3.Connection) -> None:
         self._db = db
-        self._actors: dict[int, str] = {}
+        self._origins: dict[int, _Origin] = {}
 
     def read(self, position: int) -> str:
-        """Return who sent the command at a position. Raises `JournalError` if its record is damaged or missing."""
-        if position not in self._actors:
+        """Return who sent the command at a position."""
+        return self._read_origin(position).actor
+
+    def read_command(self, position: int) -> str:
+        return self._read_origin(position).command
+
+    def read_statement(self, position: int) -> str | None:
+        """Return the statement of a record, or the name of its mutation. It is empty if it was erased, and None if the
+        record is no statement's."""
+        return self._read_origin(position).statement
+
+    def _read_origin(self, position: int) -> _Origin:
+        if position not in self._origins:
             record = next(read_chained_records(self._db, [position]), None)
             if record is None:
                 raise JournalError(f"the index refers to the record at position {position}, which is missing")
-            # The events come after the actor, and may be thousands.
+
+            # The events come after these fields, and may be thousands.
             first_fields, separator, _ = record.header.partition(b',"ids":[')
-            self._actors[position] = orjson.loads(first_fields + b"}" if separator else first_fields)["actor"]
-        return self._actors[position]
+            fields = orjson.loads(first_fields + b"}" if separator else first_fields)
+            statement = _read_statement(record) if _STATEMENT_EVENT in record.header else None
+            self._origins[position] = _Origin(fields["actor"], fields["command"], statement)
+        return self._origins[position]
+
+
+def _read_statement(record: StoredRecord) -> str:
+    """A statement's event is the first of its record that has a frame."""
+    try:
+        _, content = next(split_frames(record.frames), (b"", None))
+        return str(orjson.loads(content_json(content)).get("statement", "")) if content else ""
+    except ValueError:
+        raise JournalError(f"the record at position {record.position} is damaged") from None
+
+
+def select_by_command(db: sqlite3.Connection, positions: Sequence[int], command: str) -> list[int]:
+    """Return those of the positions whose records this command has written, ascending."""
+    rows = db.execute(_RECORDS_OF_COMMAND, (orjson.dumps(positions).decode(), f'"command":"{command}"'.encode()))
+    return [position for (position,) in rows]
 
 
 def read_chained_records(db: sqlite3.Connection, positions: Iterable[int]) -> Iterator[StoredRecord]:

@@ -5,7 +5,7 @@ query reads only through the scope of its view, so tenant, visibility, time and 
 counts and scores alike.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from functools import partial
@@ -16,7 +16,7 @@ import numpy as np
 from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.query.batch import FIRST_BATCH_ROWS, MAX_BATCH_ROWS, Batch, Nodes, dense_ids_of
 from engine.database.query.columns.column_filters import COLUMN_PROPERTIES
-from engine.database.query.execution import QueryExecution
+from engine.database.query.execution import Observer, QueryExecution
 from engine.database.query.lazy_values import LazyGraph
 from engine.database.query.parameters import bind_parameters, read_page
 from engine.database.query.plan_cache import PlanCache
@@ -101,6 +101,9 @@ class QueryRequest:
     """What it may write, if it shares that with other writes."""
     check_rows: Callable[[Sequence[Sequence[Any]]], object] | None = None
     """Gets the rows of RETURN, and raises `RefusedError` to prevent the write. After verbs, they have only matches."""
+    check_matches: Callable[[ReadView, Collection[str]], object] | None = None
+    """The same for the IDs of the stored items and relations that the statement changes, or reads for a write."""
+    observe: Observer | None = None
 
 
 def run(
@@ -139,7 +142,9 @@ def _read_result(
 ) -> Iterator[tuple[ReadView, QueryResult]]:
     options, params = request.options, request.params
     page = unwrap(read_page(params))
-    run_plan = partial(execute, clock=tenant.clock, collect=partial(collect_rows, selected_rows=page))
+    run_plan = partial(
+        execute, clock=tenant.clock, observe=request.observe, collect=partial(collect_rows, selected_rows=page)
+    )
     min_position = max(options.at_least, _required_position(tenant, compiled, params, now))
     is_past = options.now is None and (options.as_of is not None or options.as_of_time is not None)
     options = replace(options, stores=compiled.required_stores, at_least=min_position)
@@ -238,7 +243,16 @@ def _write_result(
     principal, key = replace(request.principal, receives_grants=False), request.key
     parameters = unwrap(bind_parameters(compiled.parameters, request.params))
     identity = build_request(compiled, parameters)
-    statement = WriteStatement(tenant, compiled, parameters, principal, identity, check_rows=request.check_rows)
+    statement = WriteStatement(
+        tenant,
+        compiled,
+        parameters,
+        principal,
+        identity,
+        check_rows=request.check_rows,
+        check_matches=request.check_matches,
+        observe=request.observe,
+    )
     options = ReadOptions(
         stores=compiled.required_stores, at_least=request.options.at_least,
         session_position=request.options.session_position, wait_for_memories=request.options.wait_for_memories,
@@ -274,6 +288,7 @@ def execute(
     now: int | None = None,
     clock: Clock | None = None,
     past: bool = False,
+    observe: Observer | None = None,
     collect: Callable[[QueryExecution, operators.Operator, Sequence[Variable]], list[tuple[Any, ...]]] = collect_rows,
 ) -> QueryResult | Refusal:
     """Run a compiled query on a read view and return its rows.
@@ -308,7 +323,7 @@ def execute(
     execution = QueryExecution(
         view, graph, parameters, clock.monotonic if clock and prefix == "profile" else None,
         required_variables=compiled.required_columns, analysis_cache=compiled.runtime_cache,
-        statistics=compiled.statistics, unread_scores=compiled.unread_scores,
+        statistics=compiled.statistics, unread_scores=compiled.unread_scores, observe=observe,
     )  # fmt: skip
     if past and (notice := early_read_notice(view)):
         execution.add_notice(notice)

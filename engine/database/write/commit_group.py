@@ -1,6 +1,5 @@
 """The records of one commit while they are decided, and the tenant as the next command sees it."""
 
-import hashlib
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Literal
@@ -8,7 +7,7 @@ from typing import Literal
 import numpy as np
 
 from engine.database.journal.item_index import ItemIndex
-from engine.database.journal.journal import Journal, JournalError, require_intact
+from engine.database.journal.journal import Journal, require_intact
 from engine.database.journal.record_log import RecordLog
 from engine.database.journal.replication import apply_record
 from engine.database.projections.columns.adjacency import Adjacency
@@ -26,6 +25,7 @@ from engine.database.write.erasure.decision import decide_erasure
 from engine.database.write.erasure.stored_items import StoredItems
 from engine.database.write.prepared_decision import PreparedDecision, WriteSet
 from engine.database.write.recorded_vectors import RecordedVectors, decide_vectors
+from engine.database.write.request_keys import digest_request, find_previous
 from engine.database.write.type_checks import check_types
 from engine.database.write.undo import decide_undo
 from engine.database.write.uniqueness import GroupKeys, check_uniqueness
@@ -61,9 +61,8 @@ from engine.runtime.refusals import RefusedError
 from memql.catalog.catalog import Catalog
 from memql.catalog.kinds import STREAM_KINDS
 from memql.catalog.partitions import HOME
-from memql.errors import Problem, Reason, Refusal, conflict, invalid
+from memql.errors import Problem, Reason, Refusal
 
-MAX_KEY_CHARACTERS = 200
 """Maximum length of an idempotency key. Keys are hashed, so the limit only catches mistakes."""
 
 _FIRST_DRAW_BYTES, _LATER_DRAW_BYTES = 256, 4_096
@@ -300,7 +299,7 @@ class CommitGroup:
             self.read_items = self._read_link_targets(command)
             self._read_bulk_ends(request)
             return decide(self, request)
-        data = StoredItems(self.index, self.adjacency, self.unique_keys.committed, self.catalog, self.record)
+        data = self._create_stored_items()
         match command:
             case EraseItem():
                 return decide_erasure(self, data, command, request)
@@ -403,20 +402,10 @@ class CommitGroup:
 
     def find_previous(self, request: CommandRequest) -> Record | Refusal | None:
         """Return the record of the same request, if it was already made with the same idempotency key."""
-        if request.key is None:
-            return None
-        if not request.key or len(request.key) > MAX_KEY_CHARACTERS:
-            return invalid("BAD_KEY", f"an idempotency key has 1 to {MAX_KEY_CHARACTERS} characters", "idempotency_key")
-        key = _digest_key(request)
-        if (previous := self.index.find_request(key)) is None:
-            return None
-        if previous[0] != digest_request(request)[1]:
-            message = "this idempotency key was already used for a different request"
-            return conflict("KEY_REUSED", message, "idempotency_key", "use a new key for a new request")
-        record = self.record(previous[1])
-        if record.key != key:
-            raise JournalError(f"the index maps an idempotency key to the wrong record, {record.position}")
-        return record
+        return None if request.key is None else find_previous(self._create_stored_items(), request)
+
+    def _create_stored_items(self) -> StoredItems:
+        return StoredItems(self.index, self.adjacency, self.unique_keys.committed, self.catalog, self.record)
 
     def _add_record(self, record: Record, stored_record: StoredRecord) -> None:
         """Add the record of a decided command to the transaction and to this view."""
@@ -436,18 +425,3 @@ class CommitGroup:
 def _record_too_large(size: int, maximum: int) -> Refusal:
     message = f"this write needs a record of {size:,} bytes; the log of the cluster accepts {maximum:,}"
     return Refusal(Reason.LIMIT, (Problem("LIMIT_EXCEEDED", message, "", "send less at once"),))
-
-
-def _digest_key(request: CommandRequest) -> bytes:
-    assert request.key is not None
-    return hashlib.sha256(f"{request.principal.id}\0{request.key}".encode()).digest()[:16]
-
-
-def digest_request(request: CommandRequest) -> tuple[bytes, bytes]:
-    """Return digests of the principal's idempotency key and of the request, by which a repeated one is recognized.
-    Neither can be reversed."""
-    # The embedding is left out: a second embedding of the same text differs in its last bits, or uses another model.
-    # Default values are left out: a field added by a later version then does not change the digest of old requests.
-    command_json = request.command.model_dump_json(exclude={"embedding"}, exclude_defaults=True)
-    body = f"{type(request.command).__name__}\0{command_json}"
-    return _digest_key(request), hashlib.sha256(body.encode()).digest()[:16]

@@ -1,15 +1,25 @@
 """Run the statement of a tenant's own field of Query or Mutation, for the typed API and for tools alike."""
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections import defaultdict
+from collections.abc import AsyncIterator, Callable, Collection, Iterable, Mapping, Sequence
+from contextlib import asynccontextmanager
 from dataclasses import dataclass, replace
+from dataclasses import field as dataclass_field
+from functools import partial
 from typing import Any
 
+from engine.database.query.execution import Observer
+from engine.database.query.operators.requirements import FALSE_CONDITION
 from engine.database.query.plan_runner import run_or_refuse
 from engine.database.query.queries import QueryRequest, compile_cached, execute, open_result
+from engine.database.query.result import QueryResult, collect_items
+from engine.database.query.value_sources import ValueSources
 from engine.database.query.writes.statement import RESULT_LOST
-from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_options import LATEST, ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.database.read.teams import list_teams
+from engine.database.read.type_history import find_file
+from engine.database.write.request_keys import KEY_REUSED, find_key_position
 from engine.model.principal import Principal
 from engine.model.record_format import Record
 from engine.model.state import ItemState
@@ -25,6 +35,7 @@ from server.graphql.context import Context
 from server.graphql.types.errors import RefusalError
 from server.typedefs.computed import CALLER, check_value, join_rows, restate_refusal
 from server.typedefs.definitions import OwnField, TypeDefinitions
+from server.typedefs.parser import parse_typedefs
 
 RESULT_UNAVAILABLE = "RESULT_UNAVAILABLE"
 
@@ -38,7 +49,8 @@ def may_call(view: ReadView, field: OwnField) -> bool:
 
 @dataclass(slots=True)
 class OwnCall:
-    """One call of a field. With `is_for_model`, its statement and its result have the view for models."""
+    """One call of a field. Its statement reads the same for every interface. With `is_for_model`, its result and its
+    refusal have the view for models."""
 
     context: Context
     types: TypeDefinitions
@@ -48,31 +60,48 @@ class OwnCall:
     has_written: bool = False
     record: Record | None = None
     """What a mutation has written."""
+    is_incomplete: bool = False
+    """Whether the result lacks values that were computed from what a model may not get."""
+    _sources: ValueSources = dataclass_field(default_factory=ValueSources)
 
     @property
-    def reader(self) -> Principal:
-        return replace(self.context.principal, reads_for_model=True) if self.is_for_model else self.context.principal
+    def _principal(self) -> Principal:
+        return replace(self.context.principal, reads_for_model=False)
 
     @property
-    def writer(self) -> Principal:
-        return replace(self.reader, operation=self.field.name, writes_as_staff=self.field.writes_as_staff)
+    def _observer(self) -> Observer | None:
+        return self._sources.add if self.is_for_model else None
 
     async def read[T](
         self, build: Callable[[ResponseBuilder, Any], T], options: ReadOptions, stores: Iterable[Store] = ()
     ) -> T:
-        """Return what `build` makes of the value of a query, in the same view. Raise `RefusedError` or
-        `RefusalError`."""
+        """Return what `build` makes of the value of a query. Raise `RefusedError` or `RefusalError`."""
         tenant = unwrap(await self.context.get_tenant())
         compiled = unwrap(await self.context.run_on_tenant(self._prepare))
         is_past = options.as_of is not None or options.as_of_time is not None
+        stores = {*stores, *compiled.required_stores}
 
-        def read(builder: ResponseBuilder) -> T:
-            result = execute(builder.view, compiled, self._bind_parameters(), clock=tenant.clock, past=is_past)
+        def evaluate(builder: ResponseBuilder) -> Any:
+            parameters = self._bind_parameters()
+            result = execute(
+                builder.view, compiled, parameters, clock=tenant.clock, past=is_past, observe=self._observer
+            )
             if isinstance(result, Refusal):
                 raise RefusedError(self._restate(result))
-            return build(builder, self._take_value(compiled, result.rows))
+            self._check_keys(collect_items(result.rows))
+            return self._take_value(compiled, result.rows)
 
-        return await self._read(read, options, {*stores, *compiled.required_stores})
+        if not self.is_for_model:
+            return await self._read(lambda builder: build(builder, evaluate(builder)), options, stores)
+
+        async with self._screen_refusal():
+            value = await self._read(evaluate, options, stores, self._principal)
+
+        def show(builder: ResponseBuilder) -> T:
+            self.is_incomplete = self._sources.includes_withheld(builder.view)
+            return build(builder, evaluate(builder) if self.is_incomplete else value)
+
+        return await self._read(show, options, stores)
 
     async def write[T](
         self, build: Callable[[ResponseBuilder, Any], T], key: str | None, stores: Iterable[Store] = ()
@@ -80,22 +109,53 @@ class OwnCall:
         """Run a mutation with an idempotency key, and return what `build` makes of its value just afterwards. Raise
         `RefusedError` or `RefusalError`."""
         context = self.context
-        outcome = await context.run_on_tenant(lambda tenant: self._write(tenant, key), for_write=True)
-        compiled, rows, options = unwrap(outcome)
+        async with self._screen_refusal():
+            outcome = await context.run_on_tenant(lambda tenant: self._write(tenant, key), for_write=True)
+            value, options = unwrap(outcome)
         context.show_position(options.as_of or 0)
+
+        def show(builder: ResponseBuilder) -> T:
+            is_node = self.field.type.name in self.types.nodes  # The output leaves out each withheld one by itself.
+            self.is_incomplete = not is_node and self._sources.includes_withheld(builder.view)
+            return build(builder, None if self.is_incomplete else value())
+
         try:
-            return await self._read(lambda builder: build(builder, self._take_value(compiled, rows)), options, stores)
+            return await self._read(show, options, stores)
         except RefusalError as error:
             if not self.has_written:
                 raise
-            message = f"`{self.field.name}` was written, but its result can't be read: {error.message}"
-            raise RefusedError(unavailable(RESULT_UNAVAILABLE, message, "don't repeat it, but query")) from error
+            raise self._refuse_result(f"was written, but its result can't be read: {error.message}") from error
 
-    async def _read[T](self, build: Callable[[ResponseBuilder], T], options: ReadOptions, stores: Iterable[Store]) -> T:
+    async def _read[T](
+        self,
+        build: Callable[[ResponseBuilder], T],
+        options: ReadOptions,
+        stores: Iterable[Store],
+        principal: Principal | None = None,
+    ) -> T:
+        """Read as whoever gets the result, unless there is another `principal`."""
+
         def read(builder: ResponseBuilder) -> T:
             return unwrap(run_or_refuse(lambda: build(builder)))
 
-        return await self.context.read(read, options, stores, principal=self.reader)
+        if principal is None and self.is_for_model:
+            principal = replace(self.context.principal, reads_for_model=True)
+        return await self.context.read(read, options, stores, principal=principal)
+
+    @asynccontextmanager
+    async def _screen_refusal(self) -> AsyncIterator[None]:
+        """Replace the message of a refusal if it may quote what a model doesn't get."""
+        try:
+            yield
+        except (RefusedError, RefusalError) as error:
+            problem = error.refusal.problems[0]
+            if self._sources.is_empty or not (
+                problem.code == REQUIREMENT_FAILED or error.refusal.reason is Reason.INVALID
+            ):
+                raise
+            if await self._read(lambda builder: self._sources.includes_withheld(builder.view), LATEST, ()):
+                raise RefusedError(replace(error.refusal, problems=(Problem(problem.code, FALSE_CONDITION),))) from None
+            raise
 
     def _bind_parameters(self) -> dict[str, Value]:
         return {**self.parameters, CALLER: self.context.principal.id}
@@ -116,38 +176,72 @@ class OwnCall:
             raise RefusedError(restate_refusal(field.full_name, compiled))
         return compiled
 
-    def _write(self, tenant: Tenant, key: str | None) -> tuple[CompiledQuery, Sequence[Any], ReadOptions]:
-        """Return the statement, its rows, and the moment just after it."""
+    def _write(self, tenant: Tenant, key: str | None) -> tuple[Callable[[], Any], ReadOptions]:
+        """Return a function for the value of the statement, and the moment just after it."""
         compiled = self._prepare(tenant)
+        try:
+            result = self._run(tenant, compiled, key)
+        except RefusedError as error:
+            earlier = (
+                self._find_earlier_statement(tenant, key) if error.refusal.problems[0].code == KEY_REUSED else None
+            )
+            if earlier is None:
+                raise
+            compiled = earlier
+            result = self._run(tenant, compiled, key)
+
+        has_column = not self.field.column or any(column.name == self.field.column for column in compiled.columns)
+        if RESULT_LOST in result.notices or not has_column:
+            raise self._refuse_result("was written by an earlier call with this key, whose result can't be repeated")
+
+        receipt = result.receipt
+        self.has_written = receipt is not None
+        self.record = receipt.record if receipt else None
+        moment = ReadOptions(as_of=result.position, valid_at=receipt.recorded_at if receipt else "now")
+        return partial(self._take_value, compiled, result.rows), moment
+
+    def _run(self, tenant: Tenant, compiled: CompiledQuery, key: str | None) -> QueryResult:
         request = QueryRequest(
-            text=self.field.statement,
+            text=compiled.text,
             params=self._bind_parameters(),
-            principal=self.writer,
+            principal=replace(self._principal, operation=self.field.name, writes_as_staff=self.field.writes_as_staff),
             options=ReadOptions(at_least=tenant.position),
             writes=True,
             key=key,
             budget=self.context.write_budget,
             check_rows=lambda rows: self._check_rows(compiled, rows),
+            check_matches=self._check_matches,
+            observe=self._observer,
         )
         try:
             with open_result(tenant, request) as (_, result):
-                receipt = result.receipt
+                return result
         except RefusedError as error:
             is_named = error.refusal.problems[0].message.startswith(f"`{self.field.full_name}")
             if is_named:
                 raise
             raise RefusedError(self._restate(error.refusal)) from error
 
-        if RESULT_LOST in result.notices:
-            message = (
-                f"`{self.field.name}` was written by an earlier call with this key, whose result can't be repeated"
-            )
-            raise RefusedError(unavailable(RESULT_UNAVAILABLE, message, "don't repeat it, but query"))
+    def _find_earlier_statement(self, tenant: Tenant, key: str | None) -> CompiledQuery | None:
+        """Return the statement that the field had when the key was used. A request is known by that text, and its
+        retry may come after a deployment."""
+        assert key is not None
+        with tenant.read_view(self._principal, ReadOptions(at_least=tenant.position)) as view:
+            position = find_key_position(view.index, self._principal, key)
+            files = view.type_history.list_files(view.index)
 
-        self.has_written = receipt is not None
-        self.record = receipt.record if receipt else None
-        moment = ReadOptions(as_of=result.position, valid_at=receipt.recorded_at if receipt else "now")
-        return compiled, result.rows, moment
+        types = parse_typedefs(files[find_file(files, position)].text)
+        fields = () if isinstance(types, Refusal) else types.own_fields
+        text = next((field.statement for field in fields if field.full_name == self.field.full_name), "")
+        compiled = compile_cached(text, tenant.catalog_for(self._principal))
+        if isinstance(compiled, Refusal) or not compiled.writes:
+            return None
+        return compiled if {it.name for it in compiled.parameters} <= self._bind_parameters().keys() else None
+
+    def _refuse_result(self, message: str) -> RefusedError:
+        return RefusedError(
+            unavailable(RESULT_UNAVAILABLE, f"`{self.field.name}` {message}", "don't repeat it, but query")
+        )
 
     def _restate(self, refusal: Refusal) -> Refusal:
         """Return a refusal of the statement for the field's caller, for whom the message of a REQUIRE is written."""
@@ -163,12 +257,35 @@ class OwnCall:
             # Keys are per owner, so the result would show one node while the statement changes a stranger's too.
             nodes = (value for value in self._list_values(compiled, rows) if isinstance(value, ItemState))
             if len({node.owner for node in nodes if node.domain != "organization"}) > 1:
-                message = f"`{field.full_name}`: several owners have a `{field.type.name}` that matches these arguments"
-                hint = "act for its owner, or let the statement test the `owner`"
-                raise RefusedError(conflict("AMBIGUOUS", message, "", hint))
+                raise self._refuse_owners(field.type.name)
 
         if isinstance(compiled.write_operators[-1], operators.Update):  # The rows of verbs are not complete yet.
             self._take_value(compiled, rows)
+
+    def _check_matches(self, view: ReadView, ids: Collection[str]) -> None:
+        principal = view.scope.principal
+        if principal.admin or principal.owners or principal.reach.labels:  # Others read the nodes of one user.
+            self._check_keys(view.last_known_items(view.roots_of(ids).values()))
+
+    def _check_keys(self, items: Iterable[ItemState]) -> None:
+        """Raise `RefusedError` if an argument is the key of several of these nodes: each owner has their own keys."""
+        arguments = {str(value) for value in self.parameters.values() if not isinstance(value, list | dict)}
+        types = {node.label: node for node in self.types.nodes.values() if node.is_private}
+        owners: defaultdict[tuple[str, str, str], set[str]] = defaultdict(set)
+        for item in () if self.field.type.is_list else items:
+            for node in filter(None, map(types.get, (item.kind, *item.labels))):
+                for key in node.keys:
+                    if key.property in item.properties and (value := str(item.properties[key.property])) in arguments:
+                        owners[node.name, key.name, value].add(item.owner)
+
+        if ambiguous := next((name for (name, _, _), each in owners.items() if len(each) > 1), None):
+            raise self._refuse_owners(ambiguous)
+
+    def _refuse_owners(self, type_name: str) -> RefusedError:
+        message = f"`{self.field.full_name}`: several owners have a `{type_name}` that matches these arguments"
+        return RefusedError(
+            conflict("AMBIGUOUS", message, "", "act for its owner, or let the statement test the `owner`")
+        )
 
     def _list_values(self, compiled: CompiledQuery, rows: Sequence[Sequence[Any]]) -> list[Any]:
         index = [column.name for column in compiled.columns].index(self.field.column)

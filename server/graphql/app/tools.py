@@ -122,7 +122,9 @@ async def _read_output(
     wait_for_memories: WaitForMemories = False,
 ) -> JSON:
     def format_output(builder: ResponseBuilder, value: Any) -> JSON:
-        return JSON(ToolOutput(call.types, builder.view).format(call.field.type, value))
+        return JSON(
+            ToolOutput(call.types, builder.view).format(call.field.type, value, is_incomplete=call.is_incomplete)
+        )
 
     try:
         call = await prepare_call(info.context, name, arguments, writes=False)
@@ -149,6 +151,6 @@ class ToolsQuery:
     )
     tool_output: JSON = strawberry.field(
         resolver=_read_output,
-        description=f"Runs one of the `tools` that only reads, as with `@forModel`. {OUTPUT_TEXT}",
+        description=f"Runs one of the `tools` that only reads. {OUTPUT_TEXT}",
         directives=[Cost(weight=100)],
     )

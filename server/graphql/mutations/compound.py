@@ -13,7 +13,7 @@ from typing import Any
 import orjson
 
 from engine.database.write.command_embedding import embed_command
-from engine.database.write.commit_group import MAX_KEY_CHARACTERS
+from engine.database.write.request_keys import MAX_KEY_CHARACTERS
 from engine.model.commands import Command, Curate, RecordEvents
 from engine.model.principal import Principal
 from engine.model.record_format import Receipt

@@ -43,7 +43,9 @@ async def _call_tool(info: ResolverInfo, input_: CallToolInput) -> CallToolPaylo
         notes = [] if call.has_written else [_NOTHING_WRITTEN]
         if call.has_written and value is None:
             notes = [_NO_RESULT]
-        output = ToolOutput(call.types, builder.view).format(call.field.type, value, notes)
+        output = ToolOutput(call.types, builder.view).format(
+            call.field.type, value, notes, is_incomplete=call.is_incomplete
+        )
         if written := _list_written_nodes(builder.view, call.record):
             output[WRITTEN_KEY] = written
         return JSON(output)

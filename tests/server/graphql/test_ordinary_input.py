@@ -5,7 +5,7 @@ from datetime import UTC, datetime, timedelta, timezone
 
 import pytest
 
-from engine.database.write.commit_group import digest_request
+from engine.database.write.request_keys import digest_request
 from engine.model.commands import CommandRequest, EventInput, RecordEvents
 from engine.model.principal import Principal
 from tests.harness.hash_embedder import HashEmbedder

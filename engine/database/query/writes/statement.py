@@ -5,7 +5,7 @@ runs again. Refusals are raised as `RefusedError`.
 """
 
 import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from typing import Any
@@ -16,7 +16,7 @@ import orjson
 from engine.database.query.batch import Batch, Column, Nodes, RelationChains, Relations, Values
 from engine.database.query.draft import Draft
 from engine.database.query.errors import add_hint, locate_refusal, query_error
-from engine.database.query.execution import QueryExecution
+from engine.database.query.execution import Observer, QueryExecution
 from engine.database.query.lazy_values import LazyGraph, as_node
 from engine.database.query.plan_runner import collect_rows, run_or_refuse
 from engine.database.query.random_source import RandomSource
@@ -72,6 +72,8 @@ class WriteStatement:
     batch: RowBatch | None = None
     """With IN TRANSACTIONS, the rows of the current one."""
     check_rows: Callable[[Sequence[Sequence[Any]]], object] | None = None
+    check_matches: Callable[[ReadView, Collection[str]], object] | None = None
+    observe: Observer | None = None
 
     @property
     def write_operator(self) -> operators.WriteOperator:
@@ -93,7 +95,7 @@ class WriteStatement:
             view, graph or LazyGraph(view, _read_time(view), clock.entropy),
             self.parameters, clock.monotonic if is_profiled else None,
             required_variables=self.compiled.required_columns, analysis_cache=self.compiled.runtime_cache,
-            statistics=self.compiled.statistics,
+            statistics=self.compiled.statistics, observe=self.observe,
         )  # fmt: skip
 
 
@@ -232,6 +234,8 @@ def write_with_retries(
             # After a failover the clock may be behind the last record, whose nodes must be found all the same.
             now = max(view.scope.valid_at or 0, tenant.journal.last_recorded_at)
             draft = draft_statement(statement, replace(view, scope=replace(view.scope, valid_at=now)))
+            if statement.check_matches:
+                statement.check_matches(view, draft.read_ids)
 
         if statement.check_rows and statement.has_return:
             statement.check_rows(draft.result_rows)

@@ -19,6 +19,7 @@ from engine.database.query.writes.statement import (
 )
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
+from engine.database.write.request_keys import KEY_REUSED
 from engine.model.write_budget import WriteBudget
 from engine.runtime.refusals import RefusedError, unwrap
 from memql.errors import Reason, Refusal, conflict
@@ -123,4 +124,4 @@ def _fit_batch[T](batch: RowBatch, run: Callable[[RowBatch], T]) -> tuple[int, T
 
 def _refuse_repetition(position: int) -> RefusedError:
     message = f"a request with this key has begun the transactions at position {position}, and may not have ended them"
-    return RefusedError(conflict("KEY_REUSED", message, "", "check what is left to do, and run that with a new key"))
+    return RefusedError(conflict(KEY_REUSED, message, "", "check what is left to do, and run that with a new key"))
