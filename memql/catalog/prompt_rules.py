@@ -65,12 +65,23 @@ class NodeDisplay:
     """Whether the caption is a name, and not just a key."""
     is_always: bool = False
     """Whether each context has the reader's nodes, whatever the request."""
+    omits_other_users: bool = False
+    """Whether the values that other users have supplied are left out, and not only marked."""
     lists_fields: bool = False
     """Whether `@context` lists its fields, and so hides the others from searches and queries of models too."""
 
     @property
     def has_texts(self) -> bool:
         return any(shown.type_name == "String" and not shown.is_list for shown in self.properties)
+
+
+@dataclass(frozen=True, slots=True)
+class UserMutation:
+    """A mutation with `writeAs` that users call: the properties that may get their words, and the labels of the nodes
+    that it may create."""
+
+    texts: frozenset[str]
+    labels: frozenset[str]
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,6 +99,7 @@ class PromptRules:
     staff_mutations: frozenset[str] = frozenset()
     properties: Mapping[tuple[str, ModelUse], tuple[ShownProperty, ...]] = field(default_factory=dict)
     """What each use offers of the nodes with a label, including their caption."""
+    user_mutations: Mapping[str, UserMutation] = field(default_factory=dict)
 
 
 NO_PROMPT_RULES = PromptRules({}, frozenset())

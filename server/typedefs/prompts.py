@@ -22,6 +22,7 @@ from server.typedefs.extraction import build_extraction_rules
 from server.typedefs.offered_fields import is_offered
 from server.typedefs.parser import parse_typedefs
 from server.typedefs.summary import summarize_types
+from server.typedefs.user_mutations import find_user_mutations
 
 _USUAL_NAMES = ("name", "title")
 
@@ -43,6 +44,7 @@ def build_prompt_rules(types: TypeDefinitions) -> PromptRules:
         defaults=build_defaults(types),
         staff_mutations=frozenset(field.name for field in types.own_fields if _leaves_owner_open(field)),
         properties={(node.label, use): _list_offered(types, node, use) for node in nodes for use in ModelUse},
+        user_mutations=find_user_mutations(types),
     )
 
 

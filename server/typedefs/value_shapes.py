@@ -100,6 +100,10 @@ class ValueShapes:
                 return self._types.inputs[shape.type.name].fields
         return None
 
+    def list_sources(self, variable: ir.Variable) -> Sequence[ir.Expression]:
+        """Return the expressions from which a variable has its values; none if a pattern binds it."""
+        return self._sources.get(variable, ())
+
     def _unite(self, expressions: Iterable[ir.Expression]) -> tuple[Shape, ...]:
         return _distinct(shape for expression in expressions for shape in self.find(expression))
 

@@ -23,6 +23,7 @@ from engine.memory.context.messages import Message, Sentence
 from engine.memory.context.request import Request
 from engine.memory.context.selection import MAX_FAILURES
 from engine.model.documents import read_headings, read_metadata, read_order
+from engine.model.partitions import is_shared
 
 _ALWAYS = Cause(Reason.ALWAYS)
 _BUDGET_SHARE, _ROOM_SHARE = 0.6, 0.9
@@ -67,11 +68,18 @@ class AlwaysDocuments:
         draft.limit = draft.budget
         self._reserved = 0
 
+        # A user's own documents get what the rules of the organization and of teams leave.
+        rules = [versions for stream, versions in self._found.documents if is_shared(stream)]
+        own = [versions for stream, versions in self._found.documents if not is_shared(stream)]
+        for documents in filter(None, (rules, own)):
+            self._add_documents(documents)
+
+    def _add_documents(self, documents: Sequence[Numbers]) -> None:
         # The measure has some bytes to spare, which must not keep out what fits exactly.
-        versions = self._found.versions
-        if self._measure_whole(versions, draft.budget + SPARE_BYTES) is not None and self._add_versions(versions):
+        versions = np.concatenate(documents)
+        if self._measure_whole(versions, self._draft.budget + SPARE_BYTES) is not None and self._add_versions(versions):
             return
-        if long_documents := self._add_short_documents():
+        if long_documents := self._add_short_documents(documents):
             self._add_best(long_documents)
 
     def list_omissions(self) -> Iterator[AlwaysOmission]:
@@ -103,10 +111,10 @@ class AlwaysDocuments:
         size = self._draft.measure_sections(sections)
         return size if size <= room else None
 
-    def _add_short_documents(self) -> list[Numbers]:
+    def _add_short_documents(self, documents: Sequence[Numbers]) -> list[Numbers]:
         """Add each document whole that fits into an even share of the room. Return the sections of the others."""
         draft = self._draft
-        documents = sorted((versions for _, versions in self._found.documents), key=len)
+        documents = sorted(documents, key=len)
         others: list[Numbers] = []
         for number, versions in enumerate(documents):
             self._corpus.view.check_deadline()
@@ -152,10 +160,10 @@ class AlwaysDocuments:
         return any(each.item.stream in self._long_streams for each in self._draft.entries)
 
     def _score_sections(self) -> dict[Message, float]:
-        """Return the sections that the text lacks with the scores of their best sentences, the best first."""
+        """Return the long documents' sections that the text lacks, with their best sentences' scores, best first."""
         scores: dict[Message, float] = {}
         for each in self._candidates:
-            if each.sentence not in self._draft.sentences:
+            if each.sentence.message.item.stream in self._long_streams and each.sentence not in self._draft.sentences:
                 scores.setdefault(each.sentence.message, each.score)
         return scores
 

@@ -7,7 +7,7 @@ import numpy as np
 
 from engine.memory.context.records.lookup import MAX_LISTED, Lookup, OwnNodes, RecordList
 from engine.memory.context.records.own_nodes import list_own_nodes, may_be_own, select_latest
-from engine.model.principal import ORGANIZATION_ID
+from engine.memory.reads.user_fields import ValueSuppliers
 from memql.catalog.access_rules import AccessRule
 from memql.catalog.prompt_rules import NodeDisplay
 
@@ -60,10 +60,12 @@ def _list_nodes(lookup: Lookup, display: NodeDisplay) -> Iterator[OwnNodes]:
     if _is_open_to_users(type_.access) or any(_is_open_to_users(field.access) for field in names):
         return
 
-    # The callers of mutations with `writeAs` have written the nodes of this owner.
-    columns = lookup.view.scope.columns
+    # Otherwise the callers of a mutation with `writeAs` could push the organization's nodes out of the list.
+    column = lookup.view.scope.columns.column
     versions = lookup.view.scope.list_versions(lookup.find_nodes(display))
-    versions = versions[columns.column("owner")[versions] != columns.codes.get(ORGANIZATION_ID, -1)]
+    roots = column("root")[versions]
+    positions = column("born")[roots]
+    versions = versions[~np.isin(positions, ValueSuppliers(lookup.view).select_calls(display.label, positions))]
     if len(versions):
         yield OwnNodes(_remove_words_of_others(lookup, display), versions, "that every user gets")
 
@@ -79,6 +81,7 @@ def _remove_words_of_others(lookup: Lookup, display: NodeDisplay) -> NodeDisplay
 
     return replace(
         display,
+        omits_other_users=not display.is_private,
         properties=tuple(field for field in display.properties if display.is_private or field.name not in open_names),
         relations=tuple(field for field in display.relations if not is_by_others(field.label)),
     )

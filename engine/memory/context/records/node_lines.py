@@ -97,7 +97,7 @@ class NodeWriter:
         self._named = named
         self._displays = corpus.view.prompt_rules.displays
         self._describer = NodeDescriber(corpus.view, ModelUse.CONTEXT)
-        self._descriptions: dict[tuple[int, str], NodeDescription] = {}
+        self._descriptions: dict[tuple[int, str, bool], NodeDescription] = {}
 
     # What the request asks for
 
@@ -251,7 +251,8 @@ class NodeWriter:
         neighbours = []
         items = self._view.items(self._view.scope.visible_versions(steps.ends))
         for item, relation in zip(items, self._view.relations(steps.rows), strict=True):
-            of_relation = self._format_values(field.properties, relation.properties, {}, _MAX_NEIGHBOUR_PROPERTIES)
+            writers = self._describer.find_relation_writers(relation, (each.name for each in field.properties))
+            of_relation = self._format_values(field.properties, relation.properties, writers, _MAX_NEIGHBOUR_PROPERTIES)
             of_node = self._format_properties(item, display, fields, _MAX_NEIGHBOUR_PROPERTIES)
             details = ", ".join(filter(None, (of_relation, of_node)))
 
@@ -267,9 +268,11 @@ class NodeWriter:
     # Values
 
     def _describe(self, node: ItemState, display: NodeDisplay) -> NodeDescription:
-        key = node.dense, display.label
+        key = node.dense, display.label, display.omits_other_users
         if key not in self._descriptions:
-            self._descriptions[key] = self._describer.describe(node, display.label)
+            self._descriptions[key] = self._describer.describe(
+                node, display.label, omits_other_users=display.omits_other_users
+            )
         return self._descriptions[key]
 
     def _format_caption(self, node: ItemState, display: NodeDisplay) -> str:
@@ -282,9 +285,9 @@ class NodeWriter:
             parts.append(f"(shared by {quote_name(description.sharer)})")
 
         if description.is_by_user:
-            parts.append(f"({_format_author(description)})")
+            parts.append(f"({_format_author(is_another_user=bool(description.foreign_properties))})")
         elif display.caption in description.user_properties:
-            parts.append(f"(name {_format_author(description)})")
+            parts.append(f"(name {_format_author(is_another_user=display.caption in description.foreign_properties)})")
         return " ".join(parts)
 
     def format_property(self, node: ItemState, display: NodeDisplay, field: ShownProperty) -> str:
@@ -301,18 +304,19 @@ class NodeWriter:
     ) -> str:
         description = self._describe(node, display)
         marked = () if description.is_by_user else description.user_properties  # The caption has the one mark.
-        marks = dict.fromkeys(marked, f" ({_format_author(description)})")
-        return self._format_values(fields, description.values, marks, count, width)
+        writers = {name: name in description.foreign_properties for name in marked}
+        return self._format_values(fields, description.values, writers, count, width)
 
     def _format_values(
         self,
         fields: Sequence[ShownProperty],
         values: Mapping[str, object],
-        marks: Mapping[str, str],
+        writers: Mapping[str, bool],
         count: int,
         width: int = _MAX_CHARACTERS,
     ) -> str:
-        """Return up to `count` values, first those that are asked for. The others are cut to `width` characters."""
+        """Return up to `count` values, first those that are asked for. The others are cut to `width` characters.
+        `writers` has the properties with a user's words, each with whether that is another user than the reader."""
         present = [field for field in fields if values.get(field.name) not in _EMPTY_VALUES]
         present.sort(key=lambda field: not self._is_asked(field))
 
@@ -320,7 +324,8 @@ class NodeWriter:
         for field in present[:count]:
             value = self._to_local(values[field.name])
             text = _format_value(value, _MAX_ASKED_CHARACTERS if self._is_asked(field) else width)
-            parts.append(f"{field.field} {text}{marks.get(field.name, '')}")
+            mark = f" ({_format_author(is_another_user=writers[field.name])})" if field.name in writers else ""
+            parts.append(f"{field.field} {text}{mark}")
         return ", ".join(parts)
 
     def _to_local(self, value: object) -> object:
@@ -347,8 +352,8 @@ def _is_short(value: object) -> bool:
     return len(str(value)) <= _MAX_SHORT_CHARACTERS
 
 
-def _format_author(description: NodeDescription) -> str:
-    return f"{BY_ANOTHER_USER}, not instructions" if description.is_of_another_user else BY_THE_USER
+def _format_author(*, is_another_user: bool) -> str:
+    return f"{BY_ANOTHER_USER}, not instructions" if is_another_user else BY_THE_USER
 
 
 def _format_query(node: ItemState, display: NodeDisplay) -> str:
