@@ -290,7 +290,7 @@ class Evaluator:
         def run(row: Row) -> Truth:
             first, second = left(row), right(row)
             if is_untyped and (type(first) in TEMPORAL_TYPES or type(second) in TEMPORAL_TYPES):
-                self._note_times(first, second, is_order=is_order)
+                self.note_times(first, second, is_order=is_order)
                 if is_order and type(first) in TEMPORAL_TYPES and type(second) in TEMPORAL_TYPES:
                     return compare_times(first, operator, second)
             if is_order:
@@ -302,7 +302,7 @@ class Evaluator:
     def _is_member(self, value: Datum, members: Datum) -> Truth:
         if type(members) is list and members:  # Its ends stand for the list, to keep long ones fast.
             for member in (members[0], members[-1]):
-                self._note_times(value, member, is_order=False)
+                self.note_times(value, member, is_order=False)
         index = self._lists.find_index(members, value)
         return index.contains(value) if index else is_member(value, members)
 
@@ -310,7 +310,7 @@ class Evaluator:
         index = self._lists.find_index(members, value)
         return index.find(value) if index else find_member(members, value)
 
-    def _note_times(self, left: Datum, right: Datum, *, is_order: bool) -> None:
+    def note_times(self, left: Datum, right: Datum, *, is_order: bool) -> None:
         """Add a notice if a comparison with a time may not do what its author expects."""
         notice = TEXT_AND_TIME_NOTICE if is_text_and_time(left, right) else ""
         if type(left) in TEMPORAL_TYPES and type(right) in TEMPORAL_TYPES:

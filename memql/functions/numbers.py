@@ -2,7 +2,7 @@
 
 import math
 from collections.abc import Callable
-from decimal import ROUND_FLOOR, Decimal
+from decimal import ROUND_HALF_UP, Decimal
 
 from memql.functions.function import (
     ArgumentTypes,
@@ -204,8 +204,9 @@ def _float_function(name: str, operation: Callable[[float], float], doc: str) ->
 
 
 def round_(value: Datum, digits: Datum = 0) -> float:
-    """Round to a number of decimal places. Halves are rounded up, as in Cypher. The shortest decimal form of the number
-    counts: 1.005 becomes 1.01, although the float is a little less."""
+    """Round to a number of decimal places. As in Neo4j, halves are rounded away from zero, so that a charge and its
+    refund cancel out, but to a whole number they are rounded up. The shortest decimal form of the number counts: 1.005
+    becomes 1.01, although the float is a little less."""
     _require_numbers("round", value, digits)
     if not isinstance(digits, int) or not 0 <= digits <= 15:
         raise UndefinedResultError("Q213", f"`round` takes 0 to 15 digits, not {describe_value(digits)}")
@@ -213,12 +214,9 @@ def round_(value: Datum, digits: Datum = 0) -> float:
         return float(value)
     if digits:
         scaled = Decimal(str(value)).scaleb(digits)
-        return float((scaled + _HALF).to_integral_value(ROUND_FLOOR).scaleb(-digits))
+        return float(scaled.to_integral_value(ROUND_HALF_UP).scaleb(-digits)) + 0.0  # Without a negative zero.
     integer_part = math.floor(value)
     return float(integer_part + (value - integer_part >= 0.5))
-
-
-_HALF = Decimal("0.5")
 
 
 def _arc_tangent(y: Datum, x: Datum) -> float:
@@ -294,7 +292,8 @@ FUNCTIONS = (
     _float_function("ceil", lambda x: float(math.ceil(x)) if math.isfinite(x) else x, "the number rounded up"),
     _float_function("floor", lambda x: float(math.floor(x)) if math.isfinite(x) else x, "the number rounded down"),
     Function("round", ("number", "integer"), "float",
-             "the number rounded to that many decimal places, 0 without a second argument; halves are rounded up",
+             "the number rounded to that many decimal places, with halves away from zero; by default to a whole "
+             "number, with halves up",
              round_, optional_count=1),
     _float_function("sqrt", math.sqrt, "the square root"),
     _float_function("exp", math.exp, "e to the power of the number"),

@@ -140,6 +140,14 @@ def _string_function(name: str, operation: Callable[[str], str], doc: str) -> Fu
     return Function(name, ("string",), "string", doc, lambda value: operation(require_string(name, value)))
 
 
+def _trim_function(name: str, strip: Callable[[str, str | None], str], ends: str) -> Function:
+    def trim(value: Datum, characters: Datum = None) -> str:
+        return strip(require_string(name, value), None if characters is None else require_string(name, characters))
+
+    doc = f"the string without {ends} white space, or without these characters"
+    return Function(name, ("string", "string"), "string", doc, trim, optional_count=1)
+
+
 OPERATORS = (
     Function("STARTS WITH", ("any", "any"), "boolean", "whether the first string starts with the second",
              _string_test("STARTS WITH", str.startswith)),
@@ -154,9 +162,10 @@ OPERATORS = (
 FUNCTIONS = (
     _string_function("toLower", str.lower, "the string in lower case"),
     _string_function("toUpper", str.upper, "the string in upper case"),
-    _string_function("trim", str.strip, "the string without leading and trailing white space"),
-    _string_function("ltrim", str.lstrip, "the string without leading white space"),
-    _string_function("rtrim", str.rstrip, "the string without trailing white space"),
+    _trim_function("trim", str.strip, "leading and trailing"),
+    _trim_function("btrim", str.strip, "leading and trailing"),
+    _trim_function("ltrim", str.lstrip, "leading"),
+    _trim_function("rtrim", str.rstrip, "trailing"),
     Function("substring", ("string", "integer", "integer"), "string",
              "the substring from an index, counted from 0, with at most the length of the third argument", _substring,
              optional_count=1),

@@ -1,10 +1,13 @@
 """Scalars and enums that inputs and objects have in common."""
 
+from dataclasses import replace
 from enum import Enum
 from typing import Any, NewType
 
 import strawberry
-from graphql import GraphQLError
+from graphql import GraphQLError, Undefined, ValueNode, value_from_ast_untyped
+from strawberry.scalars import JSON
+from strawberry.schema.types.scalar import DEFAULT_SCALAR_REGISTRY
 from strawberry.types.scalar import ScalarDefinition
 
 from memql.types.values import ValueMismatch, iso, parse_instant, read_utc_offset
@@ -40,7 +43,21 @@ def _parse_timestamp(value: object) -> int:
     return timestamp
 
 
+def _parse_json_literal(node: ValueNode, variables: dict[str, Any] | None = None) -> Any:
+    """Read a JSON value in a document. As in an input, a variable without a value leaves its key out."""
+    return _remove_undefined(value_from_ast_untyped(node, variables))
+
+
+def _remove_undefined(value: Any) -> Any:
+    if isinstance(value, dict):
+        return {name: _remove_undefined(member) for name, member in value.items() if member is not Undefined}
+    if isinstance(value, list):
+        return list(map(_remove_undefined, value))
+    return None if value is Undefined else value
+
+
 SCALARS: dict[object, ScalarDefinition] = {
+    JSON: replace(DEFAULT_SCALAR_REGISTRY[JSON], parse_literal=_parse_json_literal),
     Position: strawberry.scalar(
         name="Position",
         description="A position in the tenant's journal. Every write has one, and every response returns the one at "

@@ -7,6 +7,7 @@ is tested again on the items themselves. The rows do not depend on what the stor
 
 from collections.abc import Iterator
 from dataclasses import replace
+from functools import partial
 
 import numpy as np
 
@@ -24,7 +25,9 @@ from engine.model.statement_reads import NodeLookup
 from memql.explain.store_calls import StoreCall
 from memql.interpreter import EvaluationError
 from memql.planner.operators import Scan
+from memql.types.comparison import as_time
 from memql.types.graph_values import NODE_PROPERTIES, Datum
+from memql.types.temporal import TEMPORAL_TYPES
 
 FULL_BATCH_ROWS = 65_536
 """Rows of each batch if all rows are needed."""
@@ -32,6 +35,7 @@ MIN_GRAPH_SCAN_ITEMS = 400
 """Items below which reading them all is faster than a query of the graph store (about 3 ms)."""
 GRAPH_QUERY_READS = 2_000
 """Items that can be read in the time of one query of the graph store."""
+_SAMPLED_ITEMS = 20
 _GRAPH_REASON = "the property has no column in memory yet"
 
 
@@ -41,10 +45,12 @@ def scan(execution: QueryExecution, operator: Scan, batches: Iterator[Batch]) ->
     if operator.kinds is None and operator.labels:
         operator = replace(operator, kinds=execution.view.catalog.kinds_with_labels(operator.labels))
     for batch in batches:
-        if operator.key_lists and (matches := _find_by_lists(execution, operator, batch)) is not None:
-            yield from _join_matches(execution, operator, batch, matches)
-            continue
-        if operator.keys and (matches := _find_by_keys(execution, operator, batch)) is not None:
+        matches = _find_by_lists(execution, operator, batch) if operator.key_lists else None
+        if matches is None and operator.keys:
+            matches = _find_by_keys(execution, operator, batch)
+        if matches is None or not len(matches.versions):
+            execution.operator_state(operator, partial(_compare_times, execution, operator, batch), "times")
+        if matches is not None:
             yield from _join_matches(execution, operator, batch, matches)
             continue
         if ids is not None:
@@ -56,6 +62,27 @@ def scan(execution: QueryExecution, operator: Scan, batches: Iterator[Batch]) ->
             if operator.equals:
                 candidates = _filter_by_graph(execution, operator, candidates)
         yield from _cross_join(execution, operator, batch, candidates)
+
+
+def _compare_times(execution: QueryExecution, operator: Scan, batch: Batch) -> None:
+    """Compare the times that are looked for with those of a few items. An index compares none, so nothing else would
+    tell that a date is never equal to a stored datetime."""
+    if execution.view.reads:  # Statements that write often look for what doesn't exist, and must stay quick.
+        return
+
+    for name, expression in (*operator.keys, *operator.equals, *operator.key_lists):
+        try:
+            (value,) = execution.prepare(expression).datums(batch.take(np.array([0])))
+        except EvaluationError:
+            continue  # The filter reports it.
+        value = value[0] if isinstance(value, list) and value else value
+        if type(as_time(value)) not in TEMPORAL_TYPES:
+            continue
+
+        versions = _visible_items(execution, operator)[-_SAMPLED_ITEMS:]
+        for node in filter(None, execution.nodes(versions, operator.time).datums(execution.graph)):
+            if {node.kind, *node.labels}.issuperset(operator.labels):
+                execution.evaluator.note_times(node.properties.get(name), value, is_order=False)
 
 
 def _note_scan(execution: QueryExecution, operator: Scan, batch: Batch) -> None:
