@@ -12,10 +12,12 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from datetime import date, time, timedelta
 from typing import Any
 
-from memql.client import Database, StatementError, User
+from memql.client import Database, StatementError, Table, User, operations
 from memql.client.documents import Domain
 from memql.client.typed_times import format_time
 from memql.text.cleaning import clean_value
+
+from .parameters import to_parameters
 
 LISTED_VALUES = 50
 """The most frequent values of a property that the schema lists, such as the predicates of facts."""
@@ -80,19 +82,27 @@ class MemQLGraph:
     def query(self, query: str, params: Mapping[str, Any] | None = None) -> list[dict[str, Any]]:
         """Return the rows as values of JSON, with secrets masked. Raise `StatementError` for a mistake or a write."""
         try:
-            table = (self._source.execute if self._allow_writes else self._source.query)(query, params)
+            table = self._read(query, params)
         except StatementError as error:
-            if error.problems[0].code == "Q503":
+            if error.problems[0].code != "Q503":
+                raise
+            if not self._allow_writes:
                 error.add_note("This graph only reads. MemQLGraph(…, allow_writes=True) writes too.")
-            raise
+                raise
+            table = self._source.execute(query, params)
         return [clean_value({name: _to_plain(value) for name, value in row.items()}) for row in table]
+
+    def _read(self, query: str, params: Mapping[str, Any] | None = None) -> Table:
+        """Run a query without what is forgotten, withheld or kept out of memory, since a model gets its rows."""
+        variables = {"query": query, "params": to_parameters(params)}
+        return self._source._run_statement(operations.TABLE_FOR_MODEL, variables)
 
     def refresh_schema(self) -> None:
         """Read the labels, types and properties that are in use. A chain keeps the schema that it was created with."""
         nodes: dict[str, dict[str, str]] = {}
         relations: defaultdict[str, dict[str, str]] = defaultdict(dict)
         patterns = []
-        for row in self._source.query("CALL db.schema()"):
+        for row in self._read("CALL db.schema()"):
             start, type_, end = _parse_pattern(row["pattern"])
             properties = {name: each.upper() for name, each in row["properties"].items()}
             if start in _HIDDEN_LABELS:
@@ -112,7 +122,7 @@ class MemQLGraph:
     def _describe_properties(self, label: str, types: Mapping[str, str]) -> dict[str, str]:
         notes = {name: note for (kind, name), note in _NOTES.items() if kind == label}
         for name in _LISTED_PROPERTIES.get(label, ()):
-            rows = self._source.query(
+            rows = self._read(
                 f"MATCH (n:{label}) WHERE n.{name} IS NOT NULL RETURN n.{name} AS value, count(*) AS count "
                 f"ORDER BY count DESC, value LIMIT {LISTED_VALUES}"
             )

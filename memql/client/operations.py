@@ -185,6 +185,7 @@ TOOL_OUTPUT = _query(
 TOOL_OUTPUT = replace(TOOL_OUTPUT, may_skip_wait=True)
 CALL_TOOL = _mutation("callTool", "... on CallToolPayload { output }")
 QUERY_FOR_MODEL = _memql_query("QueryForModel", _JSON_TABLE, " @forModel")
+TABLE_FOR_MODEL = _memql_query("TableForModel", _TABLE, " @forModel")
 CONTEXT_FOR_MODEL = _query(
     "ContextForModel",
     "$input: SearchInput!, $maxTokens: Int!, $profile: Boolean!, $now: DateTime",

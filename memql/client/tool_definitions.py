@@ -191,16 +191,13 @@ SHARED_NOTE = (
 )
 
 
-def read_names(options: ToolOptions, default_names: Sequence[str] = DEFAULT_NAMES) -> list[str]:
-    names = options.get("names", default_names)
+def read_names(options: ToolOptions) -> list[str]:
+    names = options.get("names", DEFAULT_NAMES)
     return [names] if isinstance(names, str) else list(dict.fromkeys(names))
 
 
 def select_tools(
-    options: ToolOptions,
-    own_tools: Sequence[Mapping[str, Any]] = (),
-    has_types: bool = False,
-    default_names: Sequence[str] = DEFAULT_NAMES,
+    options: ToolOptions, own_tools: Sequence[Mapping[str, Any]] = (), has_types: bool = False
 ) -> list[Tool]:
     """Choose among the built-in tools, and those that the server lists for the tenant's types, and add the functions.
     Raise `TypeError` or `ValueError` if an option or a name is unknown, or a name is too long.
@@ -214,7 +211,7 @@ def select_tools(
     functions = describe_functions(options.get("functions", ()))
     definitions |= {name: (tool.description, tool.schema) for name, tool in functions.items()}
 
-    names = read_names(options, default_names)
+    names = read_names(options)
     if "names" not in options:
         names += (tool["name"] for tool in own_tools)
     names += [name for name in functions if name not in names]

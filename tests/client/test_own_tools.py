@@ -106,19 +106,22 @@ def test_call_with_a_key_writes_once(bakery):
     assert "forgotten" in json.loads(result)
 
 
-def test_service_has_the_fields_and_only_the_named_built_in_tools(bakery):
-    names = [tool.name for tool in bakery.tools()]
-    assert {"restock", "stockValue"} <= set(names)
-    assert set(names).isdisjoint(DEFAULT_NAMES)
-    assert "there is no tool" in bakery.tools().call("query", {"memql": "RETURN 1"})
-    assert [call(bakery, "restock", name="Rye", count=count)["result"] for count in (1, -1)] == [3, 2]
+def test_service_has_only_the_tools_that_it_names(bakery):
+    with pytest.raises(TypeError, match="needs `names`"):
+        bakery.tools()
+
+    names = ["restock", "stockValue"]
+    tools = bakery.tools(names=names)
+    assert [tool.name for tool in tools] == names
+    assert "there is no tool" in tools.call("query", {"memql": "RETURN 1"})
+    assert [json.loads(tools.call("restock", {"name": "Rye", "count": count}))["result"] for count in (1, -1)] == [3, 2]
     assert [tool.name for tool in bakery.tools(names=["query", "restock"])] == ["query", "restock", "describe_types"]
 
     async def list_names():
         async with AsyncDatabase.open(bakery.path, tenant=bakery.tenant_name) as db:
             with pytest.raises(ValueError, match=r"await tools\.load"):
-                db.tools().definitions()
-            return [tool.name for tool in await db.tools().load()]
+                db.tools(names=names).definitions()
+            return [tool.name for tool in await db.tools(names=names).load()]
 
     assert asyncio.run(list_names()) == names
 

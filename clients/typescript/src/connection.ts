@@ -230,9 +230,10 @@ export class Connection {
     this.transport.position = this.shared.position = Math.max(this.shared.position, this.transport.position);
   }
 
-  /** Warns of the options that a call ignores. In JavaScript, no compiler does. */
+  /** Throws for an unknown option: a mistyped `expires` or `idempotencyKey` must not be dropped. */
   checkOptions(call: string, options: unknown, names: readonly string[]): void {
-    for (const problem of findUnknownOptions(call, options, names)) this.warnOnce(problem);
+    const [problem] = findUnknownOptions(call, options, names);
+    if (problem) throw new TypeError(problem);
   }
 
   warn(message: string): void {

@@ -72,13 +72,13 @@ export class Database extends Queries {
   }
 
   /**
-   * Returns the tenant's fields with `@tool` as tools with the rights of this key, for a step that belongs to no user,
-   * such as finding a customer: `await db.tools().load()`. A built-in tool is offered only if `names` has it, since it
-   * reads all that the key may read.
+   * Returns tools with the rights of this key, for a step that belongs to no user, such as finding a customer:
+   * `await db.tools({ names: ["findGuest"] }).load()`. It needs `names`, so that no model gets every tool of the staff.
    */
   tools(options: ToolOptions = {}): Tools {
     this.connection.checkOptions("tools", options, ["names", "prefix", "metadata", "where"]);
-    return new Tools(this.connection, options, []);
+    if (!options.names) throw new TypeError("`db.tools` needs `names`, since its tools have the rights of your key");
+    return new Tools(this.connection, options);
   }
 
   /**

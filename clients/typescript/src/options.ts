@@ -1,4 +1,4 @@
-/** The names of options, and warnings about others. `remember`, `search` and `share` leave that to the server. */
+/** The names of options, and errors for others. `remember`, `search` and `share` leave that to the server. */
 
 import { isObject } from "./variables.js";
 
@@ -13,13 +13,13 @@ export const CONNECTION_OPTIONS = ["tenant", "timeout", "retries", "headers", "o
 /** Returns a sentence for each option that is not among `names`. */
 export function findUnknownOptions(call: string, options: unknown, names: readonly string[]): string[] {
   const hint = `its options are ${names.map((name) => `\`${name}\``).join(", ")}`;
-  if (!isObject(options)) return [`\`${call}\` ignores options that are no object; ${hint}`];
+  if (!isObject(options)) return [`\`${call}\` takes its options as an object; ${hint}`];
   const fold = (name: string) => name.replace(/[-_]/g, "").toLowerCase();
   return Object.keys(options)
     .filter((given) => !names.includes(given))
     .map((given) => {
       const meant = names.find((name) => fold(name) === fold(given));
-      return `\`${call}\` ignores the option \`${given}\`; ${meant ? `did you mean \`${meant}\`?` : hint}`;
+      return `\`${call}\` has no option \`${given}\`; ${meant ? `did you mean \`${meant}\`?` : hint}`;
     });
 }
 

@@ -74,7 +74,6 @@ export class Tools {
   constructor(
     private readonly connection: Connection,
     private readonly options: ToolOptions,
-    private readonly defaultNames: readonly string[] = DEFAULT_NAMES,
   ) {}
 
   /**
@@ -100,7 +99,7 @@ export class Tools {
 
     const known = [...all.keys()];
     const ownNames = (this.ownTools ?? []).map(({ name }) => name);
-    const { names = [...this.defaultNames, ...ownNames], prefix = "" } = this.options;
+    const { names = [...DEFAULT_NAMES, ...ownNames], prefix = "" } = this.options;
     const selected = new Map<string, Action>();
     for (const name of [names].flat()) {
       const action = all.get(name);
@@ -132,9 +131,6 @@ export class Tools {
   }
 
   *[Symbol.iterator](): Iterator<Tool> {
-    if (!this.ownTools && !this.options.names && this.defaultNames.length === 0) {
-      throw new TypeError("the fields with `@tool` aren't listed yet: call `await tools.load()` first");
-    }
     // It can still be called: a model may have got its definition before.
     const hidesTypesTool = this.hasTypes === false && ![this.options.names].flat().includes(TYPES_TOOL_NAME);
     for (const [name, action] of this.select()) {

@@ -16,7 +16,7 @@ import type { Grant, GrantJson, ShareOptions } from "./grants.js";
 import { readRecentTurns } from "./messages.js";
 import type { Messages } from "./messages.js";
 import { operations } from "./operations.js";
-import { ANSWER_OPTIONS, ASK_OPTIONS, TURN_OPTIONS, findUnknownOptions } from "./options.js";
+import { ANSWER_OPTIONS, ASK_OPTIONS, TURN_OPTIONS } from "./options.js";
 import { collectPages } from "./pages.js";
 import type { Page } from "./pages.js";
 import { Queries, withNotices } from "./queries.js";
@@ -128,8 +128,7 @@ export class User extends Queries {
     item: Reference,
     options: { readonly reason?: string; readonly echoes?: boolean; readonly sentence?: string } = {},
   ): Promise<void> {
-    const [problem] = findUnknownOptions("forget", options, ["reason", "echoes", "sentence"]);
-    if (problem) throw new TypeError(`nothing was forgotten, since ${problem}`);
+    this.connection.checkOptions("forget", options, ["reason", "echoes", "sentence"]);
     const input = { ...toReference(item), ...options };
     // This waits for the memories of what was just added.
     if (options.echoes ?? options.sentence ?? (typeof item === "string" && item.startsWith("fact_")))

@@ -66,13 +66,11 @@ test("the object of a fact follows its text", async () => {
   assert.equal((await bob.update(fact.id, "Bob lives in Braga")).properties.object, "Braga");
 });
 
-test("an unknown option is warned of", async () => {
-  await db.user("cleo", "Cleo").context("tea", { max_tokens: 5 });
-  await db.user("cleo").facts({ top: 3 });
-  const text = warnings.join("\n");
-  assert.match(text, /`context` ignores the option `max_tokens`; did you mean `maxTokens`\?/);
-  assert.match(text, /`facts` ignores the option `top`; .*`limit`/);
-  assert.match(text, /`user` ignores options that are no object; .*`name`/);
+test("an unknown option is an error", async () => {
+  const cleo = db.user("cleo");
+  await assert.rejects(cleo.context("tea", { max_tokens: 5 }), /no option `max_tokens`; did you mean `maxTokens`/);
+  await assert.rejects(cleo.add("My code is 4711.", { expiresIn: 60 }), /`add` has no option `expiresIn`/);
+  assert.throws(() => db.user("cleo", "Cleo"), /`user` takes its options as an object; .*`name`/);
 });
 
 test("a user changes only their own items", async () => {

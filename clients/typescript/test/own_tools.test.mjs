@@ -79,11 +79,12 @@ test("a repeated ID is a repeated call only in the same step of the same convers
   assert.equal(await countAfter(undefined, [question]), 10);
 });
 
-test("a service has the fields, and no built-in tool", async () => {
-  assert.throws(() => db.tools().definitions(), /await tools.load/);
-  const names = Object.keys(memoryTools(await db.tools().load()));
-  assert.deepEqual(names, ["cheapLoaves", "sales", "stockValue", "orderLoaf", "restock"]);
-  assert.equal(JSON.parse(await db.tools().call("restock", { name: "Rye", count: 1 })).result, 3);
+test("a service has only the tools that it names", async () => {
+  assert.throws(() => db.tools(), /needs `names`/);
+  const names = ["stockValue", "restock"];
+  assert.throws(() => db.tools({ names }).definitions(), /await tools.load/);
+  assert.deepEqual(Object.keys(memoryTools(await db.tools({ names }).load())), names);
+  assert.equal(JSON.parse(await db.tools({ names }).call("restock", { name: "Rye", count: 1 })).result, 3);
 });
 
 test("the typed API has subscriptions, and a user's rights", async () => {

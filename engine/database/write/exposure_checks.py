@@ -34,9 +34,9 @@ def is_of_team(item: ItemState, team: str) -> bool:
 
 
 def _check_domains(view: DecisionView, keys: GroupKeys, types: TypeConstraints) -> Iterator[Problem]:
-    """A type of the organization becomes private, but its nodes keep their domain."""
-    were_public = {node.label for node in view.catalog.types.nodes if node.domain == "organization"}
-    labels = were_public & {node.label for node in types.nodes if node.domain != "organization"}
+    """A label gets a private type, but its nodes keep their domain."""
+    were_private = {node.label for node in view.catalog.types.nodes if node.domain != "organization"}
+    labels = {node.label for node in types.nodes if node.domain != "organization"} - were_private
 
     counts: Counter[str] = Counter()
     for item in keys.scan_labels(view.catalog, labels, view.next_dense) if labels else ():

@@ -107,8 +107,8 @@ def _open_file(
 
 
 def _check_columns(source: SourceText, load: ast.LoadCsv, clauses: Sequence[ast.Clause], file: CsvFile) -> None:
-    """Warn of columns that the statement reads and the file lacks. Raise `ScriptError` if the header was misread: the
-    load would succeed, with nulls for all values."""
+    """Warn of columns that the statement reads and the file lacks. Raise `ScriptError` if the header was misread, or if
+    the statement writes: it would succeed with nulls, and so remove stored values."""
     if not file.columns:
         return
     names: set[str] = set()
@@ -127,6 +127,10 @@ def _check_columns(source: SourceText, load: ast.LoadCsv, clauses: Sequence[ast.
         )
         hint = f"write FIELDTERMINATOR {delimiters[0]!r}" if delimiters else suggest_name(min(names), file.columns)
         raise source.create_error("NO_COLUMN", message, load.span, hint or "its first line must name the columns")
+    if missing_names and any(isinstance(node, ast.WritingClause) for node in walk_syntax(clauses)):
+        message = f"{file.path} has no column `{missing_names[0]}`"
+        hint = suggest_name(missing_names[0], file.columns) or "add the column, or remove it from the statement"
+        raise source.create_error("NO_COLUMN", message, load.span, hint)
     for name in missing_names:
         file.warnings.append(
             f"it has no column `{name}`, so that is null; {suggest_name(name, file.columns)}".strip("; ")

@@ -82,6 +82,7 @@ def test_script_from_windows_runs_and_is_undone(memql: CommandLine) -> None:
         (f"{LOAD} FIELDTERMINATOR '' RETURN row", "one character"),
         (f"{LOAD} RETURN row.Text", "did you mean `text`?"),
         (f"{LOAD} {REMEMBER} {LOAD} {REMEMBER}", "one LOAD CSV"),
+        (f"{LOAD} CREATE (:Note {{text: row.text, price: row.Price}})", "no column `Price`"),
         (f"{LOAD} CALL (row) {{ WITH row LIMIT 1 {REMEMBER} }} IN TRANSACTIONS", "can't contain LIMIT"),
         (f"{LOAD} CALL {{ {REMEMBER} }} IN TRANSACTIONS", "must name the variables"),
         (f"{LOAD} CALL (row) {{ {REMEMBER} }} IN TRANSACTIONS OF 0 ROWS", "not a number of rows"),
