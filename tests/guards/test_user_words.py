@@ -76,6 +76,19 @@ def test_value_is_marked_by_who_has_supplied_it(db):
     assert "text “We close at five”, reads 1" in db.user("ida").context("Hello!").text
 
 
+def test_undo_brings_a_value_back_with_its_writer(db):
+    def undo_last():
+        position = db.graphql("{ position }")["position"]
+        db.graphql(f"mutation {{ undo(input: {{position: {position}}}) {{ __typename }} }}")
+        return db.user("ida").context("Hello!").text
+
+    apply(db, "MATCH (n:Notice) SET n.text = $text")
+    db.execute("MATCH (n:Notice) SET n.text = 'We close at five'")
+    post(db, "jon")
+    assert "We close at five" in undo_last()
+    assert "Mallory" not in undo_last()
+
+
 def test_constants_and_numbers_of_a_mutation_are_the_organizations(db):
     apply(db, "MATCH (n:Notice) SET n.text = CASE WHEN $text = 'x' THEN 'Open' ELSE 'Closed' END, n.reads = 3")
     post(db, "jon")

@@ -23,6 +23,8 @@ from memql.catalog.prompt_rules import UserMutation
 from memql.catalog.type_constraints import NodeConstraint
 from memql.types.values import Value
 
+_MAX_UNDONE_VERSIONS = 20
+
 
 class ValueSuppliers:
     """Tells who has supplied the values in one view."""
@@ -64,7 +66,7 @@ class ValueSuppliers:
         versions = [node.dense] if node.version == 1 or not values else view.index.versions(node.root)[: node.version]
         users = {}
         for name, value in values.items():
-            version = _find_writing(versions, lambda dense: view.items([dense])[0], name, value)
+            version = self._find_writing(versions, lambda dense: view.items([dense])[0], name, value)
             if (user := self._find_user(node, version, name)) is not None:
                 users[name] = user
         return users
@@ -80,7 +82,7 @@ class ValueSuppliers:
 
         users = {}
         for name, value in values.items():
-            version = _find_writing(rows, lambda row: view.relations([row])[0], name, value)
+            version = self._find_writing(rows, lambda row: view.relations([row])[0], name, value)
             if self._is_passed(name, version.born):
                 users[name] = self._actors.read(version.born)
         return users
@@ -97,6 +99,26 @@ class ValueSuppliers:
                 if cache[position]:
                     calls.append(position)
         return calls
+
+    def _find_writing[V: (ItemState, RelationState)](
+        self, versions: Sequence[int], read: Callable[[int], V], name: str, value: Value
+    ) -> V:
+        """Return a version that has set a property to this value. A counter may have millions, so they are bisected."""
+
+        def has_value(number: int) -> bool:
+            return read(number).properties.get(name) == value
+
+        if len(versions) == 1 or has_value(versions[0]):
+            return read(versions[0])
+        index = min(bisect_left(versions, True, key=has_value), len(versions) - 1)
+        version = read(versions[index])
+
+        # An undo brings back what somebody else has written.
+        if self._actors.read_command(version.born) == Undo.__name__:
+            for earlier in reversed(range(index)[-_MAX_UNDONE_VERSIONS:]):
+                if has_value(versions[earlier]):
+                    return self._find_writing(versions[: earlier + 1], read, name, value)
+        return version
 
     def _may_be_passed(self, value: Value) -> bool:
         return self._has_staff_writes and isinstance(value, str | list | dict)
@@ -141,7 +163,7 @@ class ValueSuppliers:
         mutations = self._read_mutations(position)
         if not mutations:
             return ()
-        if self._actors.read_command(position) == Undo.__name__:  # It brings back what anybody had written.
+        if self._actors.read_command(position) == Undo.__name__:  # Its value is too old to be traced.
             return mutations.values()
         if self._actors.read(position) in self._administrators:
             return ()
@@ -158,17 +180,6 @@ def may_stand_for_reader(view: ReadView, node: ItemState, user_property: str) ->
     if principal.owns(node.owner):
         return True
     return all(map(principal.owns, ValueSuppliers(view).find_users(node, [user_property]).values()))
-
-
-def _find_writing[V: (ItemState, RelationState)](
-    versions: Sequence[int], read: Callable[[int], V], name: str, value: Value
-) -> V:
-    """Return a version that has set a property to this value. A counter may have millions, so they are bisected."""
-    first = read(versions[0])
-    if len(versions) == 1 or first.properties.get(name) == value:
-        return first
-    index = bisect_left(versions, True, key=lambda number: read(number).properties.get(name) == value)
-    return read(versions[min(index, len(versions) - 1)])
 
 
 def _list_open(node: ItemState, file: AppliedTypes, operation: Operation) -> set[str]:
