@@ -59,18 +59,17 @@ class _TextFlow:
         if self._query is None:
             return self._text_names
 
-        names: set[str] = set()
-        for values in _list_written_maps(self._query):
-            if isinstance(values, ir.MapLiteral):
-                names.update(name for name, value in values.entries if self._has_user_text(value, passed, set()))
+        maps = _list_written_maps(self._query)
+        return self._text_names.intersection(name for values in maps for name in self._list_entries(values, passed))
+
+    def _list_entries(self, values: ir.Expression, passed: Set[str]) -> Iterator[str]:
+        """Yield the keys of a map that may have a user's words."""
+        for shape in self._shapes.find(values):
+            if isinstance(shape, ir.MapLiteral):
+                yield from (name for name, value in shape.entries if self._has_user_text(value, passed, set()))
             elif self._has_user_text(values, passed, set()):
-                field_lists = [self._shapes.list_fields(shape) for shape in self._shapes.find(values)]
-                names.update(
-                    self._text_names
-                    if None in field_lists
-                    else (it.property for each in field_lists for it in each or ())
-                )
-        return self._text_names & names
+                fields = self._shapes.list_fields(shape)
+                yield from self._text_names if fields is None else (field.property for field in fields)
 
     def _has_user_text(self, value: ir.Expression, passed: Set[str], seen: set[ir.Variable]) -> bool:
         match value:

@@ -24,6 +24,7 @@ from memql.catalog.type_constraints import NodeConstraint
 from memql.types.values import Value
 
 _MAX_UNDONE_VERSIONS = 20
+_OPERATIONS: tuple[Operation, ...] = ("create", "update")
 
 
 class ValueSuppliers:
@@ -32,6 +33,7 @@ class ValueSuppliers:
     def __init__(self, view: ReadView) -> None:
         self._view = view
         self._actors = RecordActors(view.index.db)
+        self._ever_open: dict[tuple[str, tuple[str, ...], int], set[str]] = {}
 
     @cached_property
     def _files(self) -> Sequence[AppliedTypes]:
@@ -58,9 +60,7 @@ class ValueSuppliers:
                 return {}
 
         # This saves reading the history of most nodes.
-        first_position = int(view.scope.columns.column("born")[node.root])
-        files = self._files[find_file(self._files, first_position) :]
-        ever_open = {name for file in files for it in ("create", "update") for name in _list_open(node, file, it)}
+        ever_open = self._list_ever_open(node)
         values = {name: value for name, value in values.items() if name in ever_open or self._may_be_passed(value)}
 
         versions = [node.dense] if node.version == 1 or not values else view.index.versions(node.root)[: node.version]
@@ -120,6 +120,16 @@ class ValueSuppliers:
                     return self._find_writing(versions[: earlier + 1], read, name, value)
         return version
 
+    def _list_ever_open(self, node: ItemState) -> set[str]:
+        """Return the properties that users could write at some time since a node was created."""
+        first_file = find_file(self._files, int(self._view.scope.columns.column("born")[node.root]))
+        key = node.kind, node.labels, first_file
+        if key not in self._ever_open:
+            files = self._files[first_file:]
+            name_sets = (_list_open(node, file, operation) for file in files for operation in _OPERATIONS)
+            self._ever_open[key] = set[str]().union(*name_sets)
+        return self._ever_open[key]
+
     def _may_be_passed(self, value: Value) -> bool:
         return self._has_staff_writes and isinstance(value, str | list | dict)
 
@@ -132,7 +142,7 @@ class ValueSuppliers:
         if node.domain == "organization":
             # The staff may import a review for its author.
             writer = node.owner if version.version == 1 else self._actors.read(position)
-            is_open = any(name in _list_open(node, self._files[-1], it) for it in ("create", "update"))
+            is_open = any(name in _list_open(node, self._files[-1], it) for it in _OPERATIONS)
             if is_open or (was_open and writer not in self._administrators):
                 return writer
         elif (was_open or name in _list_open(node, self._files[-1], operation)) and self._is_owner(node, position):
