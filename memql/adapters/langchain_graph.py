@@ -14,10 +14,9 @@ from typing import Any
 
 from memql.client import Database, StatementError, Table, User, operations
 from memql.client.documents import Domain
+from memql.client.parameters import to_parameters
 from memql.client.typed_times import format_time
 from memql.text.cleaning import clean_value
-
-from .parameters import to_parameters
 
 LISTED_VALUES = 50
 """The most frequent values of a property that the schema lists, such as the predicates of facts."""
