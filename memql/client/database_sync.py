@@ -118,15 +118,19 @@ class Database(Queries):
         return Team(self._connection, name)
 
     def tools(self, **options: Unpack[ToolOptions]) -> Tools:
-        """Return the tenant's fields with `@tool` as tools with the rights of this key, for a step that belongs to no
-        user, such as finding a customer. Asynchronous code lists them by `Tools.load`.
+        """Return tools with the rights of this key, for a step that belongs to no user, such as finding a customer.
+        Asynchronous code lists them by `Tools.load`.
 
-        >>> db.tools().definitions("anthropic")
+        >>> db.tools(names=["query"]).definitions("anthropic")
 
-        The `options` are those of `User.tools`. A built-in tool is offered only if `names` has it, since it reads all
-        that the key may read.
+        The `options` are those of `User.tools`. Raise `TypeError` without `names`: a customer's model must not get
+        every tool of the staff.
         """
-        return Tools(self._connection, options, default_names=())
+        if "names" not in options:
+            raise TypeError(
+                "`db.tools` needs `names`, since its tools have the rights of your key; or use `user.tools`"
+            )
+        return Tools(self._connection, options)
 
     def erase_user(self, id: str | int | UUID, *, reason: str | None = None) -> Erased:
         """Erase everything of the user with this `id`, also the nodes that they may not delete themselves, and take

@@ -29,17 +29,7 @@ from .tool_calls import (
     read_arguments,
     to_json,
 )
-from .tool_definitions import (
-    DEFAULT_NAMES,
-    TOOLS,
-    TYPES_TOOL,
-    TYPES_TOOL_NAME,
-    Api,
-    Tool,
-    ToolOptions,
-    read_names,
-    select_tools,
-)
+from .tool_definitions import TOOLS, TYPES_TOOL, TYPES_TOOL_NAME, Api, Tool, ToolOptions, read_names, select_tools
 from .variables import to_filter, without_none
 
 _LISTING_SECONDS = 5.0
@@ -49,25 +39,21 @@ class Tools:
     """The tools of one user or one key, which no argument can change. `User.tools` and `Database.tools` return them;
     iterate to get each `Tool`."""
 
-    def __init__(
-        self, connection: Connection, options: ToolOptions, default_names: Sequence[str] = DEFAULT_NAMES
-    ) -> None:
+    def __init__(self, connection: Connection, options: ToolOptions) -> None:
         self._connection = connection
         self._options = options
         self._metadata = options.get("metadata")
         self._where = options.get("where")
-        self._default_names = default_names
         self._functions = describe_functions(options.get("functions", ()))
         for name, function in self._functions.items():
             if inspect.iscoroutinefunction(function.function):
                 raise TypeError(f"`{name}` is a coroutine function: use `memql.connect_async` for it")
 
-        names = read_names(options, default_names)
+        names = read_names(options)
         local_names = [name for name in names if name in (*TOOLS, TYPES_TOOL_NAME, *self._functions)]
         self._tools = {tool.name: tool for tool in select_tools({**options, "names": local_names})}
         self._writing_tools: set[str] = set()
-        has_only_fields = not default_names and "names" not in options
-        self._lacks_named_tools = has_only_fields or local_names != names
+        self._lacks_named_tools = local_names != names
         self._needs_load = self._lacks_named_tools or "query" in names or TYPES_TOOL_NAME in names
         self._may_select_fields = "names" not in options or TYPES_TOOL_NAME in names
         self._hides_types_tool = False
@@ -88,7 +74,7 @@ class Tools:
         own_tools = data["result"]
         has_types = bool(data["typeSummary"])
 
-        tools = select_tools(self._options, own_tools, has_types, self._default_names)
+        tools = select_tools(self._options, own_tools, has_types)
         self._tools = {tool.name: tool for tool in tools}
         self._writing_tools = {tool["name"] for tool in own_tools if tool["writes"]}
         # It can still be called: a model may have got its definition before.

@@ -75,7 +75,7 @@ def describe(reader, label, key):
     """Return what the three ways give of the nodes with a label."""
     context = reader.graphql(CONTEXT, {"input": {"text": f"{label} {key}"}})
     search = reader.graphql(CONTEXT, {"input": {"text": "", "kinds": [label]}})
-    tool = json.loads(reader.tools().call(f"all{label}"))
+    tool = json.loads(reader.tools(names=[f"all{label}"]).call(f"all{label}"))
     return (
         f"## context\n{context['promptContext']['text']}\n"
         f"## search\n{search['promptContext']['text']}\n"

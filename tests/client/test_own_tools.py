@@ -140,12 +140,15 @@ def test_user_reaches_the_typed_api(bakery):
     assert len(user.query("MATCH (o:Order) RETURN o")) == 1
 
 
-def test_statements_have_the_view_for_models(bakery):
+def test_outputs_have_the_view_for_models(bakery):
     user = bakery.user("dora")
     user.add(["I keep bees on the roof.", "My sister lives in Tartu."])
     user.forget(next(memory.id for memory in user.memories() if "Tartu" in memory.text))
-    for name in ("transcript", "quote"):
-        assert call(user, name)["result"] == ["I keep bees on the roof."]
+    assert call(user, "transcript")["result"] == ["I keep bees on the roof."]
+
+    # A mutation can't be run again without the forgotten message.
+    output = call(user, "quote")
+    assert (output["result"], "incomplete" in output["notes"][-1]) == ([], True)
 
 
 def test_tool_of_a_team_ends_with_the_membership(bakery):

@@ -20,6 +20,7 @@ from engine.database.read.read_view import ReadView
 from engine.database.read.teams import list_teams
 from engine.database.read.type_history import find_file
 from engine.database.write.request_keys import KEY_REUSED, find_key_position
+from engine.model.partitions import MisplacedWrite
 from engine.model.principal import Principal
 from engine.model.record_format import Record
 from engine.model.state import ItemState
@@ -65,8 +66,12 @@ class OwnCall:
     _sources: ValueSources = dataclass_field(default_factory=ValueSources)
 
     @property
-    def _principal(self) -> Principal:
-        return replace(self.context.principal, reads_for_model=False)
+    def principal(self) -> Principal:
+        """Who runs the statement."""
+        caller = replace(self.context.principal, reads_for_model=False)
+        if not self.field.is_mutation:
+            return caller
+        return replace(caller, operation=self.field.name, writes_as_staff=self.field.writes_as_staff)
 
     @property
     def _observer(self) -> Observer | None:
@@ -95,7 +100,7 @@ class OwnCall:
             return await self._read(lambda builder: build(builder, evaluate(builder)), options, stores)
 
         async with self._screen_refusal():
-            value = await self._read(evaluate, options, stores, self._principal)
+            value = await self._read(evaluate, options, stores, self.principal)
 
         def show(builder: ResponseBuilder) -> T:
             self.is_incomplete = self._sources.includes_withheld(builder.view)
@@ -149,9 +154,8 @@ class OwnCall:
             yield
         except (RefusedError, RefusalError) as error:
             problem = error.refusal.problems[0]
-            if self._sources.is_empty or not (
-                problem.code == REQUIREMENT_FAILED or error.refusal.reason is Reason.INVALID
-            ):
+            may_quote = problem.code == REQUIREMENT_FAILED or error.refusal.reason is Reason.INVALID
+            if not may_quote or self._sources.is_empty or isinstance(error.refusal, MisplacedWrite):
                 raise
             if await self._read(lambda builder: self._sources.includes_withheld(builder.view), LATEST, ()):
                 raise RefusedError(replace(error.refusal, problems=(Problem(problem.code, FALSE_CONDITION),))) from None
@@ -204,7 +208,7 @@ class OwnCall:
         request = QueryRequest(
             text=compiled.text,
             params=self._bind_parameters(),
-            principal=replace(self._principal, operation=self.field.name, writes_as_staff=self.field.writes_as_staff),
+            principal=self.principal,
             options=ReadOptions(at_least=tenant.position),
             writes=True,
             key=key,
@@ -226,14 +230,14 @@ class OwnCall:
         """Return the statement that the field had when the key was used. A request is known by that text, and its
         retry may come after a deployment."""
         assert key is not None
-        with tenant.read_view(self._principal, ReadOptions(at_least=tenant.position)) as view:
-            position = find_key_position(view.index, self._principal, key)
+        with tenant.read_view(self.principal, ReadOptions(at_least=tenant.position)) as view:
+            position = find_key_position(view.index, self.principal, key)
             files = view.type_history.list_files(view.index)
 
         types = parse_typedefs(files[find_file(files, position)].text)
         fields = () if isinstance(types, Refusal) else types.own_fields
         text = next((field.statement for field in fields if field.full_name == self.field.full_name), "")
-        compiled = compile_cached(text, tenant.catalog_for(self._principal))
+        compiled = compile_cached(text, tenant.catalog_for(self.principal))
         if isinstance(compiled, Refusal) or not compiled.writes:
             return None
         return compiled if {it.name for it in compiled.parameters} <= self._bind_parameters().keys() else None

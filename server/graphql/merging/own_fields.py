@@ -42,7 +42,7 @@ async def _may_write_at_home(field: RootField) -> bool:
     call = await _describe_call(field)
 
     def writes_no_private_type(tenant: Tenant) -> bool:
-        compiled = unwrap(compile_cached(call.field.statement, tenant.catalog_for(call.reader)))
+        compiled = unwrap(compile_cached(call.field.statement, tenant.catalog_for(call.principal)))
         labels = list_written_labels(compiled.query)
         return compiled.writes and not any(
             node.is_private for node in call.types.nodes.values() if node.label in labels
@@ -67,7 +67,7 @@ async def _check_reads(field: RootField, journal: Partition) -> None:
 
 async def check_home(field: RootField) -> None:
     call = await _describe_call(field)
-    await check_text(field, call.writer, call.field.statement, call.parameters, _find_key_path(field))
+    await check_text(field, call.principal, call.field.statement, call.parameters, _find_key_path(field))
 
 
 async def _describe_call(field: RootField) -> OwnCall:
