@@ -13,7 +13,7 @@ from engine.database.query.private_reads import find_origins
 from memql import ir
 from memql.catalog.catalog import Catalog
 from memql.ir import updates
-from memql.ir.visitor import children, conjuncts, walk_ir
+from memql.ir.visitor import children, conjuncts, pattern_variables, walk_ir
 from memql.ir.write_steps import WriteClause
 from server.typedefs.computed import CALLER
 from server.typedefs.definitions import NodeType, OwnField, TypeDefinitions
@@ -59,6 +59,8 @@ class ConditionReview:
 
     def _check_clauses(self, clauses: Sequence[ir.Clause], *, is_counted: bool) -> Iterator[ir.Variable]:
         """Yield the nodes whose number decides. If `is_counted`, that of the rows of these clauses does."""
+        # The values of a subquery get other names outside of it, so they count as read.
+        is_nested = not any(clauses is part for part in self._clauses)
         patterns: list[ir.Pattern] = []
         for clause in clauses:
             match clause:
@@ -67,7 +69,7 @@ class ConditionReview:
                 case ir.Require():
                     yield from self._check_condition(clause.condition, is_counted=is_counted)
                 case ir.Match(pattern):
-                    is_tested = clause.optional and self._is_read(set(pattern.nodes) - pattern.prior_variables, clause)
+                    is_tested = clause.optional and (is_nested or self._is_read(pattern_variables(pattern), clause))
                     yield from self._check_pattern(pattern, is_counted=is_counted or is_tested)
                     patterns.append(pattern)
                 case ir.Search(is_bound=False):
@@ -78,7 +80,9 @@ class ConditionReview:
                         yield from self._check_clauses(part.clauses, is_counted=is_counted or clause.optional)
                         patterns += (each.pattern for each in part.clauses if isinstance(each, ir.Match))
                 case ir.Project():
-                    if clause.aggregates or (clause.order and (clause.limit or clause.skip)):
+                    totals = {variable for variable, _ in clause.aggregates}
+                    has_total = bool(totals) and (is_nested or self._is_read(totals))
+                    if has_total or (clause.order and (clause.limit or clause.skip)):
                         keys = {value.variable for _, value in clause.keys if isinstance(value, ir.Local)}
                         yield from (node for pattern in patterns for node in self._find_unowned(pattern, keys))
                         patterns = []
@@ -135,9 +139,10 @@ class ConditionReview:
             if self._is_private(node.variable) and not keys.union(["owner"]).intersection(names):
                 yield node.variable
 
-    def _is_read(self, nodes: Set[ir.Variable], clause: ir.Match) -> bool:
-        """Return whether the statement reads these optional nodes, and doesn't only change, delete or pass them on."""
-        parts = [part for clauses in self._clauses for each in clauses if each is not clause for part in walk_ir(each)]
+    def _is_read(self, variables: Set[ir.Variable], apart_from: ir.Clause | None = None) -> bool:
+        """Return whether a decision may read one of the variables. To change, delete or pass it on decides nothing."""
+        clauses = (clause for clauses in self._clauses for clause in clauses if clause is not apart_from)
+        parts = [part for clause in clauses for part in walk_ir(clause)]
         unread: list[ir.Expression] = []
         for part in parts:
             match part:
@@ -145,10 +150,11 @@ class ConditionReview:
                     unread += (value for _, value in (*part.items, *part.keys))
                 case updates.SetProperties() | updates.SetLabels():
                     unread.append(part.target)
+                case ir.Unwind() | updates.Foreach():
+                    unread.append(part.source)
                 case updates.Delete():
                     unread += part.targets
 
-        variables = nodes | {step.variable for step in clause.pattern.steps}
         unread_ids = set(map(id, unread))
         uses = (part for part in parts if isinstance(part, ir.Local) and id(part) not in unread_ids)
         return any(self._origins.get(use.variable, use.variable) in variables for use in uses)

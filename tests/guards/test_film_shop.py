@@ -259,7 +259,8 @@ def test_team_answers_a_customers_ticket(shop):
 def test_key_is_unique_in_the_tenant_unless_it_has_partitions(shop):
     types = FILM_TYPES.replace("  total: Float!", "  total: Float! number: Int @unique(scope: TENANT)")
     if shop.partitions:
-        for text, reason in ((types, "unique in the tenant"), (FILM_TYPES + TICKET_TYPES, "a team can't read")):
+        tickets = TICKET_TYPES.partition("extend type Mutation")[0]
+        for text, reason in ((types, "unique in the tenant"), (FILM_TYPES + tickets, "a team can't read")):
             with pytest.raises(ClientError, match=reason):
                 shop.db.apply_typedefs(text)
         return

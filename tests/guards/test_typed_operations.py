@@ -50,7 +50,7 @@ def test_seat_is_sold_once(db, sign_in, rules):
         type Ticket @node {rules} {{ euros: Int! }}
         type Mutation {{
           buy(row: Int!): Ticket! @access(call: USER, writeAs: STAFF) @cypher(statement: \"""
-            MATCH (s:Seat {{row: $row}}) WHERE NOT EXISTS {{ (s)<-[:FOR]-(:Ticket) }}
+            MATCH (s:Seat {{row: $row}})
             CREATE (t:Ticket {{euros: 9}})-[:FOR]->(s) RETURN t
           \""")
         }}"""

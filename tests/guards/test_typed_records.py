@@ -74,7 +74,7 @@ def test_applying_types_shows_who_reads_what(tmp_path):
     file.write_text(TYPES.replace("{ email", "@context { email"))
     backup_commands.run("query", "CREATE (:Order {number: 1, domain: 'organization'})", "--data", tmp_path / "data")
     for _ in ("new", "unchanged"):
-        output = backup_commands.run("typedefs", "apply", file, "--data", tmp_path / "data").stdout
+        output = backup_commands.run("typedefs", "apply", file, "--accept-exposure", "--data", tmp_path / "data").stdout
         assert (
             "  Product\n    read by: every user\n    a prompt can get: name, price, supplier (Supplier.name), "
             "buyers (Customer.email, Customer.phone, Customer.city), orders (Order.number)\n"

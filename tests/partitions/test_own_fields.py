@@ -17,7 +17,7 @@ extend type Mutation {{
     takeAll(name: String!): Loaf @access(call: USER, writeAs: STAFF)
         @cypher(statement: "MATCH (l:Loaf {{name: $name}}) WHERE l.stock > 0 SET l.stock = 0 RETURN l")
     recount(day: Date!): Int @access(call: USER, writeAs: STAFF) @cypher(statement:
-        "MATCH (l:Loaf) SET l.stock = 50 + COUNT {{ (l)<-[:FOR]-(o:Order) WHERE o.pickup = $day }} RETURN l.stock")
+        "MATCH (l:Loaf) SET l.stock = 50 + COUNT {{ (l)<-[:FOR]-(:Order {{pickup: $day, owner: $caller}}) }} RETURN 1")
     touchAll: Int @access(call: USER, writeAs: STAFF)
         @cypher(statement: "MATCH (o:Order)-[:FOR]->(l) SET o.note = 'x', l.stock = 99 RETURN 1")
 }}"""

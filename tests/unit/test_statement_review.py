@@ -51,7 +51,7 @@ def parse(statement, types=TYPES, directives=""):
         ("MATCH (o:Order) SET o += $place", "street"),
         ("MATCH (o:Order) SET o.street = $address.streeet", "street"),
         ("MATCH (o:Order) REMOVE o.cityy", "city"),
-        ("MERGE (o:Order {street: 'a'}) ON MATCH SET o.balanse = 1", "balance"),
+        ("MERGE (o:Order {street: 'a', owner: $caller}) ON MATCH SET o.balanse = 1", "balance"),
         ("CREATE (:Order {street: 'a', citty: 'b'})", "city"),
         ("MATCH (o:Order) WITH collect(o) AS all UNWIND all AS one SET one.balanse = 1", "balance"),
         ("MATCH (o:Order) WITH [{order: o}] AS all FOREACH (x IN [all[0].order] | SET x.balanse = 1)", "balance"),
@@ -134,11 +134,10 @@ def test_change_names_the_mutation_that_it_breaks(old, new, message):
     assert len(review.warnings) == 1
 
 
-def test_split_warns_of_a_single_relation_that_spans_partitions():
+def test_split_is_refused_for_a_single_relation_that_spans_partitions():
     statement = "MATCH (p:Product) CREATE (:Order {street: 'a'})-[:RESERVES]->(p)"
-    review = review_split(replace(Catalog(), typedefs=parse(statement, directives="@access(writeAs: STAFF)").text))
-    assert ["`Product.reserver` is a single node only within" in warning for warning in review.warnings] == [True]
-    assert review.broken == []
+    (broken,) = review_split(replace(Catalog(), typedefs=parse(statement, directives="@access(writeAs: STAFF)").text))
+    assert "`Product.reserver` would be a single node only within" in broken
 
 
 @pytest.mark.parametrize(

@@ -87,7 +87,7 @@ class OwnCall:
         stores = {*stores, *compiled.required_stores}
 
         def evaluate(builder: ResponseBuilder) -> Any:
-            parameters = self._bind_parameters()
+            parameters = self.bind_parameters()
             result = execute(
                 builder.view, compiled, parameters, clock=tenant.clock, past=is_past, observe=self._observer
             )
@@ -161,7 +161,7 @@ class OwnCall:
                 raise RefusedError(replace(error.refusal, problems=(Problem(problem.code, FALSE_CONDITION),))) from None
             raise
 
-    def _bind_parameters(self) -> dict[str, Value]:
+    def bind_parameters(self) -> dict[str, Value]:
         return {**self.parameters, CALLER: self.context.principal.id}
 
     def _prepare(self, tenant: Tenant) -> CompiledQuery:
@@ -207,7 +207,7 @@ class OwnCall:
     def _run(self, tenant: Tenant, compiled: CompiledQuery, key: str | None) -> QueryResult:
         request = QueryRequest(
             text=compiled.text,
-            params=self._bind_parameters(),
+            params=self.bind_parameters(),
             principal=self.principal,
             options=ReadOptions(at_least=tenant.position),
             writes=True,
@@ -240,7 +240,7 @@ class OwnCall:
         compiled = compile_cached(text, tenant.catalog_for(self.principal))
         if isinstance(compiled, Refusal) or not compiled.writes:
             return None
-        return compiled if {it.name for it in compiled.parameters} <= self._bind_parameters().keys() else None
+        return compiled if {it.name for it in compiled.parameters} <= self.bind_parameters().keys() else None
 
     def _refuse_result(self, message: str) -> RefusedError:
         return RefusedError(

@@ -67,7 +67,7 @@ async def _check_reads(field: RootField, journal: Partition) -> None:
 
 async def check_home(field: RootField) -> None:
     call = await _describe_call(field)
-    await check_text(field, call.principal, call.field.statement, call.parameters, _find_key_path(field))
+    await check_text(field, call.principal, call.field.statement, call.bind_parameters(), _find_key_path(field))
 
 
 async def _describe_call(field: RootField) -> OwnCall:
