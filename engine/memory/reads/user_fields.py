@@ -181,7 +181,7 @@ class ValueSuppliers:
         statement = self._actors.read_statement(position)
         if statement == "":  # It was erased, perhaps with the user.
             return mutations.values()
-        return [mutations[statement]] if statement in mutations else ()
+        return [mutations[statement]] if statement and statement in mutations else ()
 
 
 def may_stand_for_reader(view: ReadView, node: ItemState, user_property: str) -> bool:
