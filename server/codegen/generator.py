@@ -17,6 +17,7 @@ from memql.catalog.catalog import Catalog
 from memql.errors import Problem
 from memql.statement_files.statements import check_statements, split_statements
 from server import __version__
+from server.codegen.escapes import escape_controls
 from server.codegen.graphql_clients import python as client_python
 from server.codegen.graphql_clients import typescript as client_typescript
 from server.codegen.graphql_clients.augmentation import AugmentedOperations, augment_operations
@@ -112,7 +113,7 @@ def _copy_templates(names: Collection[str], language: Language) -> dict[str, str
 
 def _header(language: Language, texts: Mapping[str, str]) -> str:
     """Return the comment at the top of a file. It has a digest of the sources, so that changes show in reviews."""
-    names = [PurePath(path).name for path in texts]
+    names = [escape_controls(PurePath(path).name, kept="") for path in texts]
     sources = ", ".join(names) if len(names) <= MAX_NAMED_SOURCES else f"{len(names)} files"
     digest = hashlib.sha256("\0".join(texts.values()).encode()).hexdigest()[:16]
     origin = f" from {sources} ({digest})" if texts else ""

@@ -5,6 +5,8 @@ import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from textwrap import wrap
 
+from server.codegen.escapes import escape_controls
+
 LINE_LENGTH = 120
 Imports = Mapping[str, Collection[str]]
 """Names by the module that they are imported from. A module without names is imported itself."""
@@ -70,7 +72,7 @@ def docstring_lines(text: str, indent: str = "") -> Iterator[str]:
     if not text:
         return
     lines = text.replace("\\", "\\\\").replace('"""', "'''").splitlines()
-    first, *rest = [part for line in lines for part in wrap(line, 108, break_long_words=False) or [""]]
+    first, *rest = [part for line in lines for part in wrap(escape_controls(line), 108, break_long_words=False) or [""]]
     if not rest:
         yield f'{indent}"""{first}{" " * first.endswith(chr(34))}"""'
         return
@@ -81,7 +83,7 @@ def docstring_lines(text: str, indent: str = "") -> Iterator[str]:
 
 def string_literal(text: str) -> str:
     """Return the text as a literal in triple quotes, which keeps its lines."""
-    escaped = text.replace("\\", "\\\\").replace('"""', '\\"\\"\\"')
+    escaped = escape_controls(text.replace("\\", "\\\\")).replace('"""', '\\"\\"\\"')
     return f'"""{escaped[:-1]}\\""""' if escaped.endswith('"') else f'"""{escaped}"""'
 
 

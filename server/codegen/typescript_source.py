@@ -4,6 +4,8 @@ import json
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
+from server.codegen.escapes import escape_controls
+
 LINE_LENGTH = 120
 _IDENTIFIER = re.compile(r"[A-Za-z_$][\w$]*\Z", re.ASCII)
 
@@ -49,6 +51,7 @@ def comment_lines(text: str, indent: str = "", deprecated: str = "") -> Iterator
     lines = text.replace("*/", "* /").splitlines()
     if deprecated:
         lines.append(f"@deprecated {' '.join(deprecated.replace('*/', '* /').split())}")
+    lines = list(map(escape_controls, lines))
     if len(lines) == 1:
         yield f"{indent}/** {lines[0]} */"
     elif lines:
@@ -69,4 +72,4 @@ def property_name(name: str) -> str:
 def template_literal(text: str) -> str:
     """Return the text as a literal in backticks, which keeps its lines."""
     escaped = text.replace("\\", "\\\\").replace("`", "\\`").replace("${", "\\${")
-    return f"`{escaped}`"
+    return f"`{escape_controls(escaped)}`"
