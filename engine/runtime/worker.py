@@ -1,9 +1,10 @@
 """The background workers of a tenant: how their threads start, retry and stop, and how they report their progress."""
 
 import threading
+import time
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from enum import StrEnum
 
@@ -21,6 +22,24 @@ BUG_PROBLEM = "an internal error, which is in the log"
 def increase_backoff(seconds: float, minimum: float = 1.0, maximum: float = MAX_BACKOFF) -> float:
     """Return the seconds to wait after a failure: twice those after the last one, which are 0 after a success."""
     return min(max(seconds * 2, minimum), maximum)
+
+
+def run_with_restarts(name: str, run: Callable[[], object], sleep: Callable[[float], bool]) -> None:
+    """Call `run` until it returns, so that no unexpected error ends a thread. `sleep` waits for the seconds of a
+    backoff, and returns False if the thread is to end instead."""
+    backoff = 0.0
+    while True:
+        started_at = time.perf_counter()
+        try:
+            run()
+            return
+        except Exception as error:
+            has_recovered = time.perf_counter() - started_at > MAX_BACKOFF
+            backoff = increase_backoff(0.0 if has_recovered else backoff)
+            with suppress(Exception):  # The error may have been one of the log.
+                log.error("worker stopped, and is restarted", worker=name, seconds=backoff, **describe_bug(error))
+        if not sleep(backoff):
+            return
 
 
 class WorkerPhase(StrEnum):
@@ -47,7 +66,7 @@ class Worker(ABC):
     """A thread that starts when it is first woken. `_condition` guards what it shares with other threads."""
 
     def __init__(self, thread_name: str) -> None:
-        self._thread_name = thread_name
+        self.thread_name = thread_name
         self._thread: threading.Thread | None = None
         self._condition = threading.Condition()
         self._is_closing = False
@@ -56,6 +75,8 @@ class Worker(ABC):
         self._listeners: set[Callable[[], object]] = set()
         self.is_paused = False
         """Whether the thread must not start yet."""
+        self.is_stopped = False
+        """Whether the thread waits for its restart after an unexpected error."""
 
     def wake(self) -> None:
         """Wake the thread because there may be something to do. If the process can't start another thread now, the next
@@ -63,12 +84,13 @@ class Worker(ABC):
         with self._condition:
             self._has_news = True
             if self._thread is None and not self._is_closing and not self.is_paused:
-                thread = threading.Thread(target=self._run, name=self._thread_name, daemon=True)
+                arguments = self.thread_name, self._run, self._wait_for_restart
+                thread = threading.Thread(target=run_with_restarts, args=arguments, name=self.thread_name, daemon=True)
                 try:
                     thread.start()
                     self._thread = thread
                 except RuntimeError as error:
-                    log.error("worker not started", worker=self._thread_name, problem=str(error))
+                    log.error("worker not started", worker=self.thread_name, problem=str(error))
             self._condition.notify_all()
 
     def close(self) -> None:
@@ -96,9 +118,16 @@ class Worker(ABC):
         with self._condition:
             return not self._condition.wait_for(lambda: self._is_closing, seconds)
 
+    def _wait_for_restart(self, seconds: float) -> bool:
+        self.is_stopped = True
+        is_open = self._sleep(seconds)
+        self.is_stopped = False
+        self._has_news = True  # The failed turn may have taken the last ones.
+        return is_open
+
     @abstractmethod
     def _run(self) -> None:
-        """Work until `_is_closing`. This is the thread."""
+        """Work until `_is_closing`. This is the thread. After an error, it is called again."""
 
 
 class RetryingWorker(Worker):

@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterable
 import structlog
 
 from engine.memory.lifecycle.retention.worker import START_SECONDS, apply_rules, has_deadlines
+from engine.runtime.worker import run_with_restarts
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import PURGE_MARKER, Tenant
 
@@ -31,7 +32,8 @@ class ClosedTenantVisitor:
         self._registry, self._interval_seconds = registry, interval_seconds
         self._list_names, self._finishes_purges = list_names, finishes_purges
         self._closing = threading.Event()
-        self._thread = threading.Thread(target=self._run, name="closed-tenants", daemon=True)
+        arguments = "closed-tenants", self._run, lambda seconds: not self._closing.wait(seconds)
+        self._thread = threading.Thread(target=run_with_restarts, args=arguments, name="closed-tenants", daemon=True)
         self._thread.start()
 
     def close(self) -> None:

@@ -621,6 +621,14 @@ class Tenant:
         consolidation and the models that are on."""
         return [*(worker.status() for worker in self._workers.values()), *self._lifecycle.statuses()]
 
+    def list_stopped_workers(self) -> list[str]:
+        """Return the workers that an unexpected error has stopped, and that wait for their restart."""
+        workers = [
+            *self._workers.values(), *self._lifecycle.workers, self.live_queries, self._column_writer, self._shape_file,
+            self.checkpoint_writer, self._sqlite_purger,
+        ]  # fmt: skip
+        return [worker.thread_name for worker in workers if worker.is_stopped]
+
     def _create_worker(self, store: Projection) -> ProjectionWorker:
         is_dispensable = self._is_graph_dispensable if store is self.stores.graph else self._is_small
         return ProjectionWorker(store, self.journal, self._record_source, self.clock, self.limits, is_dispensable)

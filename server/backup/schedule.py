@@ -15,6 +15,7 @@ import structlog
 from engine.database.backup.backup_log import read_backup_log
 from engine.database.backup.storage import StorageError, find_local_path, open_storage
 from engine.runtime.clock import Clock
+from engine.runtime.worker import run_with_restarts
 from memql.errors import Problem
 from server.auth.credential_database import SECRET_FILE
 from server.config.settings import Settings
@@ -86,7 +87,8 @@ class BackupSchedule:
         self._lock = threading.Lock()
         self._process: subprocess.Popen[str] | None = None
         run = self._run_continuously if settings.backup.continuous_seconds else self._run
-        self._thread = threading.Thread(target=run, name="backup", daemon=True)
+        arguments = "backup", run, lambda seconds: not self._is_closing.wait(seconds)
+        self._thread = threading.Thread(target=run_with_restarts, args=arguments, name="backup", daemon=True)
         self._thread.start()
 
     def close(self) -> None:

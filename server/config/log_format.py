@@ -7,7 +7,7 @@ Logs contain no text of users: it belongs in the journal, where it can be erased
 import logging
 import sys
 from collections.abc import Iterator, MutableMapping
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from functools import partial
 from typing import Any, Literal, TextIO
 
@@ -28,6 +28,13 @@ class _LineLogger(structlog.WriteLogger):
     def __init__(self, stream: TextIO, name: str = "") -> None:
         super().__init__(stream)
         self.name = name
+
+    def msg(self, message: str) -> None:
+        """Write a line, or drop it if the stream fails, as on a full disk. The work that it reports must go on."""
+        with suppress(OSError, ValueError):
+            super().msg(message)
+
+    log = debug = info = warn = warning = fatal = failure = err = error = critical = exception = msg
 
 
 def configure_logging(log_format: Literal["auto", "console", "json"], level: str, stream: TextIO = sys.stderr) -> None:

@@ -3,7 +3,8 @@
 Everybody sees the overall status; the details are only for administrators of the whole server.
 
 Only open tenants are checked. Stores that are behind, being rebuilt or still loading count as ready; damaged or failed
-ones do not, and the report says why. A failure of an embedding API is only reported.
+ones do not, nor do workers that an error has stopped, and the report says why.
+A failure of an embedding API is only reported.
 """
 
 import asyncio
@@ -17,7 +18,7 @@ from starlette.responses import Response
 from engine.embedding.openai_compatible import RemoteEmbedder
 from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.runtime.priorities import Priority
-from engine.runtime.worker import WorkerPhase, WorkerStatus
+from engine.runtime.worker import BUG_PROBLEM, WorkerPhase, WorkerStatus
 from engine.tenant.tenant import Tenant
 from server import __version__
 from server.auth.identity import Identity, Scope
@@ -149,4 +150,5 @@ def _progress_report(status: WorkerStatus) -> dict[str, Any]:
 def _tenant_problems(tenant: Tenant) -> list[str]:
     """Return the problems of a tenant."""
     failed = [f"`{s.name}` stopped: {s.problem}" for s in tenant.statuses() if s.phase is WorkerPhase.FAILED]
+    failed += [f"`{name}` stopped: {BUG_PROBLEM}" for name in tenant.list_stopped_workers()]
     return failed + (["its journal is damaged"] if tenant.needs_repair else [])

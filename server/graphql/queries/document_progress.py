@@ -1,6 +1,7 @@
 """The field `documentProgress`: how far the work is that follows a large sync."""
 
 import math
+from dataclasses import replace
 
 import numpy as np
 import strawberry
@@ -36,12 +37,18 @@ async def read_document_progress(info: ResolverInfo) -> DocumentProgress:
     def measure(tenant: Tenant) -> DocumentProgress:
         deferred = tenant.deferred_sections
         consolidation = next((each for each in tenant.statuses() if each.name == "consolidation"), None)
-        with tenant.read_view(context.principal, ANY_TIME) as view:
+        # After a start, only the store knows which vectors are missing, until the vector worker has looked there.
+        is_scanned = deferred.is_scanned
+        options = ANY_TIME if is_scanned else replace(ANY_TIME, at_least=tenant.position, stores=("vectors",))
+        with tenant.read_view(context.principal, options) as view:
             columns = view.scope.columns
             memories = columns.remove_copies(np.flatnonzero(view.scope.visible_of_kinds("Memory")))
             sections = memories[columns.are_put_sections(memories)]
             unread = int(columns.are_put_sections(find_pending_events(view.scope)).sum()) if consolidation else 0
-            unembedded = int(np.isin(deferred.list_unembedded(), sections).sum())
+            if is_scanned or view.embedder is None:
+                unembedded = int(np.isin(deferred.list_unembedded(), sections).sum())
+            else:
+                unembedded = len(view.stores.vectors.find_missing(view.embedder.model, sections))
 
         problem = deferred.embedding_problem if unembedded else ""
         problem = problem or (consolidation.problem if consolidation and unread else "")

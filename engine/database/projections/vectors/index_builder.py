@@ -5,9 +5,7 @@ from collections.abc import Iterable
 
 import structlog
 
-from engine.database.projections.contract import StoreDamagedError
 from engine.database.projections.vectors.space import Space
-from engine.database.projections.vectors.table import LANCE_ERRORS
 
 log = structlog.get_logger(__name__)
 
@@ -64,6 +62,6 @@ class IndexBuilder:
             space, rows = step
             try:
                 space.build_part(rows)
-            except (*LANCE_ERRORS, StoreDamagedError) as error:
-                log.error("vector index not built", problem=type(error).__name__, exc_info=error)
+            except Exception as error:  # If this thread ended, no other would be started.
                 self.has_failed = True
+                log.error("vector index not built", problem=type(error).__name__, exc_info=error)

@@ -53,11 +53,11 @@ class LifecycleWorkers:
         if self.consolidation:
             insights = InsightWorker(tenant, tenant.embedder, self.consolidation.find_deferred_groups)
             workers += [*self._attachments, insights, RetentionWorker(tenant), self.facts]
-        self._workers = [worker for worker in workers if worker]
+        self.workers = [worker for worker in workers if worker]
 
     def pause(self) -> None:
         """Let no worker start until `resume`: another process does their work."""
-        for worker in self._workers:
+        for worker in self.workers:
             worker.is_paused = True
 
     def resume(self) -> None:
@@ -68,7 +68,7 @@ class LifecycleWorkers:
             self.mentions.resume()
         if self.filling:
             self.filling.resume()
-        for worker in self._workers:
+        for worker in self.workers:
             worker.is_paused = False
             worker.wake()
 
@@ -77,7 +77,7 @@ class LifecycleWorkers:
         if any(record.erases_content for record in records):
             self._recent_results.clear()
         self.deferred.notify(records)
-        for worker in self._workers:
+        for worker in self.workers:
             worker.notify(records)
 
     @property
@@ -88,7 +88,7 @@ class LifecycleWorkers:
     def statuses(self) -> Iterator[WorkerStatus]:
         """Yield the progress of embedding and of reading older texts while these last, and that of consolidation and
         of the models that are on. Raise `RefusedError` if another process does their work."""
-        if any(worker.is_paused for worker in self._workers):
+        if any(worker.is_paused for worker in self.workers):
             raise RefusedError(NOT_OWNER)
         if self._vectors and (embedding := self._vectors.status()):
             yield embedding
@@ -106,5 +106,5 @@ class LifecycleWorkers:
 
     def close(self) -> None:
         """Stop all workers after their current steps."""
-        for worker in reversed(self._workers):
+        for worker in reversed(self.workers):
             worker.close()

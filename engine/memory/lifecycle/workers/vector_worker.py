@@ -29,7 +29,7 @@ from engine.model.commands import Curate, RecordVectors, VectorInput
 from engine.model.record_format import Record
 from engine.model.state import ItemState
 from engine.runtime.priorities import Priority
-from engine.runtime.refusals import RefusedError, describe_bug, unwrap
+from engine.runtime.refusals import RefusedError, unwrap
 from engine.runtime.worker import BUG_PROBLEM, Worker, WorkerPhase, WorkerStatus, increase_backoff
 from engine.text.annotated_text import AnnotatedText
 from engine.text.annotation import read_annotation
@@ -118,10 +118,9 @@ class VectorWorker(Worker):
                 pause = backoff = increase_backoff(backoff)
                 self._report_problem(error.refusal.problems[0].message, is_blocking=not _is_store_behind(error))
                 log.warning("vectors not computed", problem=self._problem, seconds=backoff)
-            except Exception as error:  # A bug: the next start of the tenant tries again.
-                log.error("vectors not computed", **describe_bug(error))
+            except Exception:  # Those who wait for vectors go on without them, until the restart has succeeded.
                 self._report_problem(BUG_PROBLEM)
-                return
+                raise
             self._sleep(pause or 0.0)
 
     def _take_turn(self) -> float | None:
