@@ -214,8 +214,9 @@ class Limits(BaseModel):
     user_sharing: Literal["none", "principals", "organization"] = "principals"
     """With whom the role `user` can share: nobody, single users and agents, or also the whole organization. What is
     shared reaches the prompts of its recipients."""
-    grant_acceptance: Literal["automatic", "required"] = "automatic"
-    """With `required`, a grant shares nothing until its recipient accepts it: for users who don't know each other."""
+    grant_acceptance: Literal["automatic", "from_users", "required"] = "from_users"
+    """Which grants share nothing until their recipient accepts them: none, those that anybody but the staff has made,
+    or all. What is shared reaches the recipient's prompts, so `automatic` is only for users who trust each other."""
 
     # Analytics
     analytics_intervals: int = Field(1_000, ge=1)

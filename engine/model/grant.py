@@ -33,6 +33,7 @@ class Grant:
     stream_id: str
     item_ids: tuple[str, ...]
     includes_sources: bool
+    needs_acceptance: bool
 
 
 def read_grant(version: ItemState | ItemRecorded, born: int) -> Grant:
@@ -46,6 +47,7 @@ def read_grant(version: ItemState | ItemRecorded, born: int) -> Grant:
         stream_id=str(properties.get("stream_id", "")),
         item_ids=_read_texts(properties.get("item_ids")),
         includes_sources=bool(properties.get("includes_sources")),
+        needs_acceptance=bool(properties.get("needs_acceptance")),
     )  # fmt: skip
 
 

@@ -412,6 +412,7 @@ KINDS = (
             shared_kinds="string[]",
             item_ids="string[]",
             includes_sources="boolean",
+            needs_acceptance="boolean",
             **_SOURCE_PROPERTIES,
         ),
         "lets a principal or the organization read some private memories and facts of its owner",

@@ -453,7 +453,8 @@ class AsyncUser(AsyncQueries):
 
         >>> grant = ann.share("bob", conversation="house", expires=timedelta(days=7))
 
-        The grant ends when it `expires`. Its `name` tells the recipient what it is for.
+        It shares nothing until the recipient calls `accept`, and ends when it `expires`. Its `name` tells the recipient
+        what it is for.
         """
         stream = None if conversation is None else {"key": conversation}
         await self.memories(limit=1)  # This waits for the memories of what was just added.

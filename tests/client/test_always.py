@@ -107,7 +107,7 @@ def test_they_reach_only_their_readers(memql_db, ann):
     memql_db.remember("Order on Mondays.", team="buyers", pinned=True)
     ann.put_document("diary", "The boat is in Faro.", always=True)
     ann.remember("Ann needs a ramp.", pinned=True)
-    ann.share("ben", kinds=["Memory", "Fact"])
+    ben.accept(ann.share("ben", kinds=["Memory", "Fact"]).id)
 
     assert all(word in ann.context(UNRELATED).text for word in ("margin", "Mondays", "boat", "ramp"))
     assert "boat" in ben.search("boat")[0].text

@@ -90,7 +90,7 @@ def test_search_does_not_wait_for_a_late_model(model_server):
 
 def test_shared_hits_are_not_sent(model_server):
     db, api = model_server
-    db.user("ann").share("bob", kinds=["Memory"])
+    db.user("bob").accept(db.user("ann").share("bob", kinds=["Memory"]).id)
     api.requests.clear()
     assert len(db.user("bob").search("roof", arbitrate=True)) == 2
     assert not api.requests

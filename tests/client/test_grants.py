@@ -13,6 +13,8 @@ def test_conversation_is_shared_until_it_is_revoked(memql_db, ann):
     ann.add("The boiler man is my secret love.", conversation="diary")
     grant = ann.share("bob", conversation="house", name="House", expires=timedelta(days=1))
     assert (grant.owner, grant.recipient, grant.item_count) == (ann.id, "bob", 1)
+    assert ([each.pending for each in bob.grants()], bob.search("boiler")) == ([True], [])
+    bob.accept(grant.id)
     assert bob.grants(received=True) == ann.grants() == [grant]
 
     (hit,) = bob.search("boiler")
@@ -44,6 +46,6 @@ def test_shared_keys_and_conversations_are_not_the_recipients(memql_db, ann):
     bob = memql_db.user("bob")
     ann.remember("Window", key="seat")
     ann.add("The boiler is loud.", conversation="house")
-    ann.share("bob", kinds=["Memory"], sources=True)
+    bob.accept(ann.share("bob", kinds=["Memory"], sources=True).id)
     assert len(bob.memories()) == 2
     assert (bob.get(key="seat"), bob.conversation("house").messages()) == (None, [])

@@ -68,7 +68,7 @@ def test_corrections_end_the_doubt(ann, event):
 
 
 def test_who_sees_only_the_fact_learns_nothing(memql_db, ann, event):
-    ann.share("bob", ids=[ann.facts()[0].id], sources=True)
+    memql_db.user("bob").accept(ann.share("bob", ids=[ann.facts()[0].id], sources=True).id)
     bob = memql_db.user("bob")
     assert [fact.possibly_outdated_by for fact in bob.facts()] == [()]
     assert not bob.query(QUERY)

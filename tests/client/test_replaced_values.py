@@ -182,7 +182,7 @@ def test_shared_conversation_tells_nothing_of_its_owners_node(db):
     for name, value in (("first", 500), ("second", 900)):
         db.user("ann").add(f"My deal Aurora is worth {value}.", conversation=name)
         wait_for_nodes(db)
-    db.user("ann").share("bob", conversation="first", sources=True)
+    db.user("bob").accept(db.user("ann").share("bob", conversation="first", sources=True).id)
 
     marks = read_marks(db.user("bob"), "What is the deal Aurora worth?")
     assert [("500" in line, own) for line, own in marks.items()] == [(True, [])]

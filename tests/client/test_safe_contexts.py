@@ -84,7 +84,7 @@ def test_read_waits_only_for_its_own_user_and_says_what_is_missing(caplog):
             ann, bob = db.user("ann"), db.user("bob")
             bob.add("I live in Porto.")
             db.graphql("{ position(waitForMemories: true) }")
-            ann.share("bob", kinds=["Memory"])
+            bob.accept(ann.share("bob", kinds=["Memory"]).id)
             ann.add("I saw a heron.")
             try:
                 assert "Porto" in bob.context("Where do I live?").text

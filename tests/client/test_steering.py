@@ -65,7 +65,7 @@ def test_what_no_prompt_would_have_is_refused(memql_db, ann):
         ann.pin(ann.add("Hello").ids[0])
     with pytest.raises(NotFoundError):
         bob.pin(note.id)
-    ann.share("bob", ids=[note.id])
+    bob.accept(ann.share("bob", ids=[note.id]).id)
     for call in (bob.pin, bob.unpin):
         with pytest.raises(ForbiddenError):
             call(note.id)
@@ -210,7 +210,7 @@ def test_request_to_forget_is_listed_and_undone(ann):
 
 def test_changes_are_private_and_go_with_an_erasure(memql_db, ann, move):
     bob, change = memql_db.user("bob"), ann.changes(move)[0]
-    ann.share("bob", kinds=["Memory", "Fact"], sources=True)
+    bob.accept(ann.share("bob", kinds=["Memory", "Fact"], sources=True).id)
     assert bob.changes(move) == []
     with pytest.raises(NotFoundError):
         bob.undo(change)

@@ -36,7 +36,7 @@ def test_summary_is_found_on_request_and_changes_no_context_or_default_search(me
         "MATCH (i:Insight {category: 'conversation'}) WHERE i.stream.external_key = 'queue' RETURN i.id AS id"
     )
     assert [row["id"] for row in rows] == [hit.id]
-    ann.share("bob", conversation="queue", sources=True)
+    memql_db.user("bob").accept(ann.share("bob", conversation="queue", sources=True).id)
     assert not memql_db.user("bob").query(METHODS)
 
 

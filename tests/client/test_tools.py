@@ -74,7 +74,7 @@ def test_no_tool_reaches_another_user(memql_db, ann):
         assert tools.call(name, arguments).endswith("; a search returns the IDs of items")
     assert ann.get(secret.id).text == secret.text
 
-    ann.share("bob", ids=[secret.id])
+    memql_db.user("bob").accept(ann.share("bob", ids=[secret.id]).id)
     assert json.loads(tools.call("query", query)) == {"rows": [{"m.text": secret.text}], "notes": [SHARED_NOTE]}
     assert tools.call("forget", {"item": secret.id, "reason": "x"}).startswith("Error, nothing was done: ")
 

@@ -58,7 +58,7 @@ def confirm(page: Page, action: str, option: str = "") -> None:
 
 
 def test_recipient_accepts_declines_and_unblocks(browser: Browser, tmp_path: Path) -> None:
-    server = ServerProcess(tmp_path / "data", **{"auth.local": False, "limits.grant_acceptance": "required"})
+    server = ServerProcess(tmp_path / "data", **{"auth.local": False})
     server.start()
     try:
         admin_key = (tmp_path / "data" / ADMIN_KEY).read_text().strip()

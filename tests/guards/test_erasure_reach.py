@@ -31,7 +31,7 @@ def test_stranger_cannot_erase_an_answer_that_left_their_memory_unused(server, t
     bob, mal = server.db.user("bob"), server.db.user("mal")
     bob.remember("My refund of 500 euros was approved.")
     memory = mal.remember("A refund takes a while.")
-    mal.share("bob", ids=[memory.id])
+    bob.accept(mal.share("bob", ids=[memory.id]).id)
     context = bob.context("Was my refund approved?")
     assert "takes a while" in context.text
     context.answered(text)

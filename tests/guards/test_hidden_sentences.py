@@ -176,6 +176,6 @@ def test_task_stays_done_if_its_report_goes_with_a_fact(ann, rest):
 def test_shared_source_is_hidden_from_the_recipients_model(memql_db, ann, hide):
     tell(ann, CAT)
     hide()
-    ann.share("bob", kinds=["Memory", "Fact"], sources=True)
+    memql_db.user("bob").accept(ann.share("bob", kinds=["Memory", "Fact"], sources=True).id)
     text = read_as_model(memql_db.user("bob"), "What was Ann diagnosed with?")
     assert ("miso" in text, "hepatitis" in text) == (True, False)

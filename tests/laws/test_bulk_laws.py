@@ -18,7 +18,7 @@ from engine.database.query.updates import plan
 from engine.database.query.updates.bulk import statement as bulk_statement
 from engine.database.read.read_options import ReadOptions
 from engine.model.catalog_commands import DeclareTypes
-from engine.model.commands import CreateGrant, EraseItem, Remember, Undo
+from engine.model.commands import AcceptGrant, CreateGrant, EraseItem, Remember, Undo
 from engine.model.principal import Principal
 from engine.runtime.refusals import unwrap
 from memql.errors import Refusal
@@ -144,7 +144,7 @@ def open_tenant(directory):
     world.reopen(consolidate=False)
     unwrap(run(world.tenant, "CREATE CONSTRAINT FOR (n:U) REQUIRE n.id IS UNIQUE", {}, ADMIN))
     memory = world.write(Remember(text="Ada drinks tea."))
-    world.write(CreateGrant(recipient=BO.id, item_ids=(memory,)))
+    world.write(AcceptGrant(id=world.write(CreateGrant(recipient=BO.id, item_ids=(memory,)))), BO)
     return closing(world.tenant)
 
 

@@ -19,6 +19,7 @@ from memql.types.values import iso
 from tests.harness.clients.answers import rows
 from tests.harness.clients.field_queries import HISTORY_NAMES, QUERIES, REQUEST_LIMITS, WITH_GRAPH_STORE, shared_schema
 from tests.harness.clients.field_subscriptions import MessageRecorder, wait_until_quiet
+from tests.harness.clients.grants import AUTOMATIC
 from tests.harness.example_counts import list_seeds
 from tests.harness.files import read_files
 from tests.harness.hash_embedder import HashEmbedder
@@ -117,7 +118,8 @@ def read_live_texts(recorder: MessageRecorder) -> set[str]:
 @pytest.mark.parametrize("seed", list_seeds(1))
 async def test_no_door_shows_anything_without_a_grant(open_server: Callable[..., Any], seed: int) -> None:
     clock = ManualClock()
-    options = {"requests": REQUEST_LIMITS, "schema": shared_schema(), "limits": {} if seed % 2 else WITH_GRAPH_STORE}
+    limits = AUTOMATIC | ({} if seed % 2 else WITH_GRAPH_STORE)
+    options = {"requests": REQUEST_LIMITS, "schema": shared_schema(), "limits": limits}
     async with open_server(model=HashEmbedder(), clock=clock, **options) as server, server.listening() as url:
         world, reader = SharingWorld(server, clock, seed), server.acting_as(Principal("alice", READER))
         await world.start()
@@ -150,7 +152,7 @@ async def test_no_door_shows_anything_without_a_grant(open_server: Callable[...,
 async def test_erased_user_leaves_no_byte(open_server: Callable[..., Any], tmp_path: Path, seed: int) -> None:
     """Also not in the answers of others, in grants, in feedback, or in what consolidation and learning have derived."""
     clock = ManualClock()
-    limits = {**WITH_GRAPH_STORE, "usage_gather_ms": 0, "user_sharing": "organization"}
+    limits = {**WITH_GRAPH_STORE, **AUTOMATIC, "usage_gather_ms": 0, "user_sharing": "organization"}
     async with open_server(model=HashEmbedder(), clock=clock, consolidate=True, limits=limits) as server:
         world = SharingWorld(server, clock, seed, are_end_users=True)
         await world.start()

@@ -432,7 +432,7 @@ export class User extends Queries {
     return listAnswers(this.connection, options);
   }
 
-  /** Lets another user, an agent or the organization read some memories and facts of this user. */
+  /** Lets another user, an agent or the organization read some memories and facts of this user, once they `accept`. */
   async share({ conversation, ids, sources, expires, ...options }: ShareOptions): Promise<Grant> {
     await this.memories({ limit: 1 }); // This waits for the memories of what was just added.
     const stream = conversation === undefined ? undefined : { key: conversation };

@@ -111,9 +111,10 @@ test("a conversation is shared until it is revoked", async () => {
     conversation: "house",
     expires: { seconds: 600 },
   });
+  assert.deepEqual(await guest.search("boiler"), []);
+  await guest.accept(grant.id);
   assert.deepEqual(await guest.grants({ received: true }), [grant]);
   assert.equal((await guest.search("boiler"))[0].item.sharedBy, "owner");
-  await guest.accept(grant.id);
   await guest.block("owner");
   assert.deepEqual([await guest.blocked(), await guest.grants()], [["owner"], []]);
   await guest.unblock("owner");

@@ -217,7 +217,7 @@ MUTATIONS: Sequence[MutationEntry] = (
     ),
     MutationEntry(
         "acceptGrant", AcceptGrant,
-        "Accepts a grant to you. With `limits.grant_acceptance = required`, it shares nothing before.",
+        "Accepts a grant to you. One from an end user shares nothing before; see `limits.grant_acceptance`.",
         PayloadField("grant", AccessGrant | None, "The grant that was accepted."),
         {"id": "ID of the grant."},
     ),

@@ -5,6 +5,8 @@ from typing import Any
 from tests.harness.clients.answers import rows
 from tests.server.conftest import Caller
 
+AUTOMATIC = {"grant_acceptance": "automatic"}
+"""Limits for the tests of what grants show, in which nobody has to accept them."""
 GRANTS = """query ($received: Boolean) { grants(received: $received) { nodes {
     name owner recipient sharedBy sharedStream { name }
     sharedItems(first: 1) { totalCount nodes { properties } } } } }"""

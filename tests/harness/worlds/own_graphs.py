@@ -2,7 +2,7 @@
 
 from datetime import UTC, date, datetime
 
-from engine.model.commands import CreateGrant, EraseItem, Remember
+from engine.model.commands import AcceptGrant, CreateGrant, EraseItem, Remember
 from engine.model.principal import Principal
 from tests.harness.worlds.consolidation import ADA, ADMIN, BO
 from tests.harness.worlds.queries import Question
@@ -69,7 +69,7 @@ def grow_graph(harbour, rng, first_id, count):
 def share_memory(harbour):
     id_ = harbour.write(Remember(text="The ferry leaves at noon."), SHARER)
     harbour.run("MATCH (m:Memory), (n:B) CREATE (m)-[:R {i: 1}]->(n)", SHARER)
-    harbour.write(CreateGrant(recipient=BO.id, item_ids=(id_,)), SHARER)
+    harbour.write(AcceptGrant(id=harbour.write(CreateGrant(recipient=BO.id, item_ids=(id_,)), SHARER)), BO)
 
 
 class OwnGraphQuestions:

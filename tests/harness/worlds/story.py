@@ -158,7 +158,9 @@ class Story:
         self.client(actor).execute(statement, **{name: it for name, it in values.items() if f"${name}" in statement})
 
     def share(self, actor):
-        self.client(actor).share(USERS[actor == USERS[0]], kinds=["Memory", "Fact"], sources=self.rng.random() < 0.5)
+        recipient = USERS[actor == USERS[0]]
+        grant = self.client(actor).share(recipient, kinds=["Memory", "Fact"], sources=self.rng.random() < 0.5)
+        self.client(recipient).accept(grant.id)
 
     def revoke(self, actor):
         for grant in self.client(actor).grants(received=False):

@@ -86,8 +86,8 @@ def use_grants(ann, bob):
     assert fails(NotFoundError, bob.forget, ferry.id)
     grant = ann.share("bob", ids=[ferry.id], name="trip")
     assert [(each.id, each.owner) for each in bob.grants(received=True)] == [(grant.id, "ann")]
-    assert [(hit.id, hit.shared_by) for hit in bob.search("ferry")] == [(ferry.id, "ann")]
     bob.accept(grant.id)
+    assert [(hit.id, hit.shared_by) for hit in bob.search("ferry")] == [(ferry.id, "ann")]
     bob.block("ann")
     assert (bob.blocked(), bob.search("ferry")) == (["ann"], [])
     bob.unblock("ann")

@@ -120,6 +120,7 @@ async def test_grant_adds_its_items_but_not_the_searches_of_their_owner(counting
     shared, _ = await remember(ann, "Ann drinks tea", "Ann snores")
     await search(ann, "tea")
     (grant, *_) = (await ann.do("createGrant", recipient="bob", itemIds=[shared]))["ids"]
+    await bob.do("acceptGrant", id=grant)
     fields = "users { principal memories searches } memoryUse { memories }"
     users = [{"principal": "ann", "memories": 1, "searches": 0}]
     assert await analytics(bob, fields) == {"users": users, "memoryUse": {"memories": 1}}

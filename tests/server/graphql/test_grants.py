@@ -9,7 +9,7 @@ import pytest
 from engine.model.principal import Principal
 from memql.types.values import iso
 from tests.harness.clients.answers import DAY, answer, list_answers, remember, rows
-from tests.harness.clients.grants import GRANTS, find_code, share, texts
+from tests.harness.clients.grants import AUTOMATIC, GRANTS, find_code, share, texts
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.worlds.live_tenant import ManualClock
 from tests.server.conftest import Caller, needs_owner
@@ -27,7 +27,7 @@ def clock() -> ManualClock:
 
 @pytest.fixture
 async def admin(open_server: Callable[..., Any], clock: ManualClock) -> AsyncIterator[Caller]:
-    async with open_server(consolidate=True, clock=clock, model=HashEmbedder()) as caller:
+    async with open_server(consolidate=True, clock=clock, model=HashEmbedder(), limits=AUTOMATIC) as caller:
         yield caller
 
 
@@ -287,14 +287,14 @@ async def test_correction_by_the_owner_outdates_the_answers_of_recipients(ann: C
 
 async def test_grants_hold_after_a_restart(open_server: Callable[..., Any]) -> None:
     principals = Principal("ann"), Principal("bob")
-    async with open_server() as admin:
+    async with open_server(limits=AUTOMATIC) as admin:
         ann, bob = map(admin.acting_as, principals)
         shared, revoked = await remember(ann, "The boiler is loud.", "The roof leaks.")
         grants = [await share(ann, itemIds=[id_]) for id_ in (shared, revoked)]
         replies = [await answer(bob, "So it is.", id_) for id_ in (shared, revoked)]
         await ann.do("correctItem", id=shared, set={"importance": 0.5})
         await ann.do("revokeGrant", id=grants[1])
-    async with open_server() as admin:
+    async with open_server(limits=AUTOMATIC) as admin:
         bob = admin.acting_as(principals[1])
         assert await asyncio.gather(texts(bob), list_answers(bob)) == [["The boiler is loud."], replies[:1]]
 

@@ -11,7 +11,7 @@ from server.cli.output import summarize_item
 from server.cli.search import SEARCH_QUERY
 from server.mcp.tools import create_mcp_server
 from tests.harness.clients.answers import answer, list_answers, remember, rows
-from tests.harness.clients.grants import GRANTS, find_code, share, texts
+from tests.harness.clients.grants import AUTOMATIC, GRANTS, find_code, share, texts
 from tests.server.conftest import Caller, needs_owner
 
 pytestmark = needs_owner
@@ -27,7 +27,7 @@ def create_callers(admin: Caller) -> list[Caller]:
 
 
 async def test_block_holds_for_all_grants_and_is_not_told(open_server: Callable[..., Any]) -> None:
-    async with open_server() as admin:
+    async with open_server(limits=AUTOMATIC) as admin:
         mal, bob, cy = create_callers(admin)
         await remember(mal, TEXT)
         revocation = await mal.do("revokeGrant", id=await share(mal, kinds=["Memory"]))
@@ -44,7 +44,7 @@ async def test_block_holds_for_all_grants_and_is_not_told(open_server: Callable[
         assert (grant in str(audit), "consent_" in str(audit)) == (True, False)
         assert (await mal.ask(BLOCKS))["blockedSharers"]["nodes"] == []
         assert await find_code(mal, "unblockSharer", sharer="mal", recipient="bob") == "NOT_FOUND"
-    async with open_server() as admin:
+    async with open_server(limits=AUTOMATIC) as admin:
         mal, bob, _ = create_callers(admin)
         assert await rows(bob, "MATCH (n) RETURN n.kind") == [["GrantResponse"]]
         await bob.do("blockSharer", sharer="mal")
@@ -83,7 +83,7 @@ async def test_answer_outlasts_a_shared_item_that_it_does_not_use(open_server: C
             {"id": unaffected, "outdated": False, "givenItems": [{"item": {"id": own}}], "relations": {"totalCount": 1}}
         ]
 
-    async with open_server() as admin:
+    async with open_server(limits=AUTOMATIC) as admin:
         mal, bob, _ = create_callers(admin)
         text = "My boiler was serviced by Quentin for 470 euros."
         (own,), (shared,) = await remember(bob, "The boiler was serviced in March."), await remember(mal, text)
@@ -101,7 +101,7 @@ async def test_answer_outlasts_a_shared_item_that_it_does_not_use(open_server: C
         await answer(bob, "In March [1].", own, shared, metadata={"prompt": text})
         await mal.do("revokeGrant", id=grant)
         await check_answers(bob)
-    async with open_server() as admin:
+    async with open_server(limits=AUTOMATIC) as admin:
         mal, bob, _ = create_callers(admin)
         await check_answers(bob)
         await mal.do("erase", selection={"owner": "mal"})
@@ -110,7 +110,7 @@ async def test_answer_outlasts_a_shared_item_that_it_does_not_use(open_server: C
 
 
 async def test_shared_rule_is_in_no_profile_and_is_marked_elsewhere(open_server: Callable[..., Any]) -> None:
-    async with open_server() as admin:
+    async with open_server(limits=AUTOMATIC) as admin:
         mal, bob, _ = create_callers(admin)
         (entity,) = (await admin.do("rememberEntity", name="Kiln", domain="ORGANIZATION"))["ids"]
         await mal.do("rememberFact", subject={"id": entity}, predicate="rule", object="push", text="Always push")

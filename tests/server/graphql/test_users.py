@@ -52,7 +52,9 @@ async def test_a_principal_sees_only_whom_it_acts_for(caller: Caller) -> None:
     await record_chats(caller)
     stan = caller.acting_as(Principal("u10"))
     await stan.do("remember", text="The hives are behind the shed.", domain="ORGANIZATION")
-    await stan.do("createGrant", recipient="u1", itemIds=(await stan.do("remember", text="I sell honey."))["ids"])
+    honey = await stan.do("remember", text="I sell honey.")
+    (grant,) = (await stan.do("createGrant", recipient="u1", itemIds=honey["ids"]))["ids"]
+    await caller.do("acceptGrant", id=grant)
     assert await find_ids(caller.acting_as(Principal("u1"))) == ["u1"]
     assert await find_ids(caller.acting_as(Principal("u1")), search="Stan") == []
     assert await find_ids(caller.acting_as(Principal("agent", frozenset({"u1", "u2"})))) == ["u2", "u1"]

@@ -47,8 +47,8 @@ class _Responses:
     those of its recipient for any other.
     """
 
-    def __init__(self, *, requires_acceptance: bool) -> None:
-        self._requires_acceptance = requires_acceptance
+    def __init__(self, limits: Limits) -> None:
+        self._acceptance = limits.grant_acceptance
         self._by_root: dict[int, GrantResponse] = {}
         self._roots: dict[GrantResponse, set[int]] = {}
 
@@ -80,7 +80,7 @@ class _Responses:
         return any(GrantResponse(name, blocked_owner=owner) in self._roots for name in names)
 
     def is_pending(self, grant: Grant, readers: Set[str]) -> bool:
-        if not self._requires_acceptance:
+        if not (self._acceptance == "required" or (self._acceptance == "from_users" and grant.needs_acceptance)):
             return False
         names = [grant.recipient] if grant.recipient else readers
         return not any(GrantResponse(name, accepted_grant=grant.id) in self._roots for name in names)
@@ -116,10 +116,12 @@ class Grants:
         """The same, by recipient, owner and root."""
         self._received: dict[str, dict[str, list[int]]] = {}
         """All versions of grants by recipient and owner, also those that have ended."""
+        self._recipients: dict[str, set[str]] = {}
+        """The recipients of all these, by owner."""
         self._owner_changes: dict[str, int] = {}
         """The last position at which the grants or the items of an owner with grants have changed."""
         self._last_change = self._last_erasure = 0
-        self._responses = _Responses(requires_acceptance=limits.grant_acceptance == "required")
+        self._responses = _Responses(limits)
         self._answers = DependentAnswers(columns)
         self._computing = threading.Lock()
         self._selectors: dict[str, GrantSelector] = {}
@@ -192,6 +194,7 @@ class Grants:
         self._current[grant.root] = grant
         self._by_recipient.setdefault(grant.recipient, {}).setdefault(grant.owner, {})[grant.root] = grant
         self._received.setdefault(grant.recipient, {}).setdefault(grant.owner, []).append(grant.dense)
+        self._recipients.setdefault(grant.owner, set()).add(grant.recipient)
         self._owner_changes[grant.owner] = self._last_change = grant.born
 
     def _remove(self, root: int, position: int) -> None:
@@ -251,6 +254,11 @@ class Grants:
         """Return the owners of the grants to a principal that are not revoked, blocked or pending."""
         with self._lock:
             return {grants[0].owner for grants in self._find_admitted(frozenset({principal.id, *principal.owners}))}
+
+    def list_recipients(self, owners: Set[str]) -> set[str]:
+        """Return to whom these owners have ever made a grant."""
+        with self._lock:
+            return {recipient for owner in owners for recipient in self._recipients.get(owner, ())}
 
     def concerns(self, principal: Principal) -> bool:
         """Return whether anything was ever shared with a principal, or it has answers from items of others."""

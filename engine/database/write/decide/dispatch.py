@@ -117,6 +117,7 @@ def decide(view: DecisionView, request: CommandRequest) -> Decision | Refusal:
         check_restored_keys(view, decision.events, "valid_to")
         claims.check_claims(view, decision.events, principal)
         answers.complete_answers(view, decision.events, principal)
+        decision = grants.mark_grants(view, decision, principal)
         grants.check_grants(view, decision.events, principal)
         grants.check_responses(view, decision.events)
         check_access(view, decision.events, principal)

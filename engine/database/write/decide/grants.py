@@ -6,6 +6,7 @@ doesn't learn of it. Reads apply it, and it therefore holds for a grant however 
 
 from collections import Counter
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 
 from engine.database.write.decide.decision import Decision, DecisionView, find_owner, may_read, require_item
 from engine.database.write.decide.declarations import check_built_in
@@ -99,6 +100,24 @@ def is_grant_to(item: ItemState, principal: Principal) -> bool:
 
 
 # The rules of all grants
+
+
+def mark_grants(view: DecisionView, decision: Decision, principal: Principal) -> Decision:
+    """Mark the new grants of anybody but the staff as waiting for their recipients, whichever command wrote them.
+
+    Reads can't tell later who is staff: a record doesn't have the role of its actor.
+    """
+    if principal.admin or principal.is_staff or view.limits.grant_acceptance == "automatic":
+        return decision
+    marked = {
+        version.dense: replace(version, properties={**version.properties, "needs_acceptance": True})
+        for version in _list_versions(view, decision.events, GRANT_KIND)
+    }
+    if not marked:
+        return decision
+
+    events = (marked.get(event.dense, event) if isinstance(event, ItemRecorded) else event for event in decision.events)
+    return replace(decision, events=tuple(events))
 
 
 def check_grants(view: DecisionView, events: Sequence[Event], principal: Principal) -> None:
