@@ -44,6 +44,7 @@ PERFORMANCE: Mapping[str, Commands] = {
     "graph-load": ("python -m bench.graph chat sync",),
     "memories": ("python bench/memql.py",),
     "typed-api": ("python -m bench.typed_api",),
+    "subscribers": ("python -m bench.subscribers",),
     "algorithms": ("{peers/bin/python} -m bench.algorithms",),
     "scale": ("python -m bench.scale",),
     "manuals": (

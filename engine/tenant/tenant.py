@@ -4,6 +4,7 @@ import asyncio
 from collections.abc import AsyncGenerator, Callable, Iterable, Iterator, Mapping, Sequence, Set
 from contextlib import AbstractContextManager, contextmanager, nullcontext, suppress
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import Self
 
@@ -34,6 +35,7 @@ from engine.database.projections.graph.demand import is_written_on_demand
 from engine.database.projections.stores import STORES, Stores
 from engine.database.projections.texts.property_text import PropertyTextIndex
 from engine.database.projections.worker import ProjectionWorker
+from engine.database.read.audience import find_audience
 from engine.database.read.node_names import NodeNames
 from engine.database.read.read_options import ANY_TIME, LATEST, ReadOptions
 from engine.database.read.read_view import ReadView
@@ -154,7 +156,9 @@ class Tenant:
         self.search_counts = SearchCounts(directory, self.columns, self.limits, self.clock)
         self.request_times = RequestTimes(self.clock)
         self.retention_runs = UnfinishedRuns(self)
-        self.record_feed = Feed(journal.position, self._record_source)
+        self.record_feed = Feed(
+            journal.position, self._record_source, partial(find_audience, self.columns, self.adjacency, self.grants)
+        )
         self.live_queries = LiveQueries(self, self.record_feed)
         projections: tuple[Projection, ...] = self.stores
         self._workers = {store.name: self._create_worker(store) for store in projections}

@@ -14,7 +14,7 @@ from typing import Any
 
 import structlog
 
-from engine.database.journal.feed import Feed
+from engine.database.journal.feed import Feed, Owners, concerns
 from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import JOURNAL_READ_ERRORS
 from engine.database.live.delivery_queue import Cursor, Delta, LiveMessage, Snapshot, Subscriber
@@ -25,6 +25,7 @@ from engine.database.projections.columns.shared_access import SharedAccess
 from engine.database.projections.columns.visibility import visible_owners
 from engine.database.query.parameters import bind_parameters
 from engine.database.query.queries import QueryRequest, QueryResult, compile_cached, open_result
+from engine.database.read.audience import find_reader
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.database.tenant_interface import TenantInterface
@@ -36,7 +37,7 @@ from memql.compiler import CompiledQuery
 from memql.errors import Problem, Reason, Refusal, unavailable
 from memql.interpreter import Evaluator
 from memql.invalidation.footprint import compute_footprint
-from memql.invalidation.matching import Footprint, is_affected, resolve_footprint
+from memql.invalidation.matching import Change, Footprint, is_affected, resolve_footprint
 from memql.invalidation.row_keys import is_ordered, key_columns
 from memql.types.graph_values import EmptyGraph
 from memql.types.values import FOREVER, instant
@@ -61,7 +62,7 @@ type QueryKey = tuple[str, str, Principal | None]
 @dataclass(frozen=True, slots=True)
 class _Result:
     """The result of a query at a cursor, and what can change it: records that concern one of `kinds` (None: any), time,
-    at `next_change_at`, and another access than `shared`."""
+    at `next_change_at`, and another access than `shared`. `reader` has the owners whose records may concern it."""
 
     cursor: Cursor
     rows: QueryResult
@@ -72,6 +73,7 @@ class _Result:
     next_change_at: int
     shared: SharedAccess
     reach: Reach
+    reader: Owners
 
 
 @dataclass(slots=True, eq=False)
@@ -87,6 +89,8 @@ class _LiveQuery:
     compiled_footprint: tuple[CompiledQuery, Footprint] | None = None
     """The last compiled query, and its footprint."""
     is_stale: bool = True
+    needs_access_check: bool = False
+    """Whether a record has concerned the principal since its access was last compared with that of the result."""
     rest_end: float = 0.0
     revision: int = 0
     """How many results differed from the one before."""
@@ -217,7 +221,10 @@ class LiveQueries(Worker):
             self._read_feed(queries)
             now, ticks = self._clock.now(), self._clock.monotonic()
             for query in queries:
-                if query.result is not None and (query.result.next_change_at <= now or self._has_new_access(query)):
+                if query.needs_access_check:
+                    query.needs_access_check = False
+                    query.is_stale |= self._has_new_access(query)
+                if query.result is not None and query.result.next_change_at <= now:
                     query.is_stale = True
                 if query.new_subscribers or (query.is_stale and query.rest_end <= ticks):
                     self._serve_or_fail(query)
@@ -260,11 +267,19 @@ class LiveQueries(Worker):
             for record in records:
                 change = change_of(record, tenant.columns, tenant.adjacency, index)
                 kinds, affects_all = change.kinds, change.changes_catalog or change.is_unknown
+                audience = self._feed.find_audience(record)
+                state_change = Change(state_values=change.state_values)
                 for query in queries:
                     result = query.result
-                    if query.is_stale or result is None or record.position <= result.cursor.position:
+                    if query.is_stale or result is None:
                         continue
-                    if affects_all or result.kinds is None or not result.kinds.isdisjoint(kinds):
+                    is_concerned = concerns(audience, result.reader)
+                    query.needs_access_check |= is_concerned
+                    if record.position <= result.cursor.position:
+                        continue
+                    if not is_concerned:  # An audience says nothing about state values.
+                        query.is_stale = bool(change.state_values) and is_affected(result.footprint, state_change)
+                    elif affects_all or result.kinds is None or not result.kinds.isdisjoint(kinds):
                         query.is_stale = is_affected(result.footprint, change)
         self._compared_position = records[-1].position
 
@@ -374,7 +389,7 @@ class LiveQueries(Worker):
             Cursor(view.position, rows.at), rows,
             key_rows(rows.rows, key_columns(compiled.query), has_order), has_order,
             reads, reads.kinds, min(next_validity_change(view, reads, rows.at), shared.expires_at), shared,
-            view.scope.principal.reach,
+            view.scope.principal.reach, find_reader(self._tenant.rights, view.catalog, query.principal),
         )  # fmt: skip
 
     def _changes_since(self, query: _LiveQuery, result: _Result, after: Cursor) -> Snapshot | Delta:

@@ -13,8 +13,9 @@ from typing import Any, Protocol
 
 from graphql import GraphQLResolveInfo
 
-from engine.database.journal.feed import RECORD_END
+from engine.database.journal.feed import RECORD_END, concerns
 from engine.database.journal.record_log import NOT_OWNER
+from engine.database.read.audience import find_reader
 from engine.database.read.private_changes import remove_copied_changes
 from engine.model.record_format import Record
 from engine.runtime.cancellation import run_in_thread
@@ -107,12 +108,20 @@ class RecordSubscription:
         try:
             if isinstance(tenant, Refusal):
                 raise RefusedError(tenant)
-            while await tenant.record_feed.wait_for_records(offset[0]) and not tenant.record_feed.is_closed:
-                await asyncio.sleep(_BATCH_SECONDS)
-                end_offset = tenant.record_feed.position, RECORD_END
-                async for message in self._messages_between(stream, tenant, offset, end_offset):
-                    yield message
-                offset = end_offset
+            feed = tenant.record_feed
+            while True:
+                reader = find_reader(tenant.rights, tenant.catalog, stream.principal)
+                if not await feed.wait_for_records(offset[0], reader) or feed.is_closed:
+                    return
+
+                end_offset = feed.position, RECORD_END
+                offset = feed.skip_records(offset[0], reader), RECORD_END
+                if offset < end_offset:
+                    await asyncio.sleep(_BATCH_SECONDS)
+                    end_offset = feed.position, RECORD_END
+                    async for message in self._messages_between(stream, tenant, offset, end_offset):
+                        yield message
+                    offset = end_offset
                 stream.advance_channel(offset, _cursor_text(offset))
         except RefusedError as error:
             if error.refusal is not NOT_OWNER:
@@ -154,9 +163,12 @@ class RecordSubscription:
         messages: list[tuple[Offset, Any]] = []
         if stream.caller.is_part and not self.needs_copies:
             records = [remove_copied_changes(tenant.columns, tenant.adjacency, each) for each in records]
+        reader = find_reader(tenant.rights, tenant.catalog, stream.principal)
         for record in records:
             if record.position > end_offset[0]:
                 return _MessageBatch(messages, end_offset)
+            if reader is not None and not concerns(tenant.record_feed.find_audience(record), reader):
+                continue
             record_messages = self.feed.messages(stream, tenant, record)
             if isinstance(record_messages, Refusal):
                 return _MessageBatch(messages, offset, record_messages)

@@ -23,9 +23,11 @@ from engine.database.live.reminders import (
     read_agenda,
     update_agenda,
 )
+from engine.database.read.audience import find_reader
 from engine.database.read.lookup import find_items
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
+from engine.model.principal import Principal
 from engine.runtime.cancellation import run_in_thread
 from engine.runtime.refusals import RefusedError, unwrap
 from engine.tenant.tenant import Tenant
@@ -97,7 +99,7 @@ class ReminderSubscription:
             agenda = await run_in_thread(partial(read_agenda, tenant, stream.principal, self.wanted, cursor))
             stream.advance_channel(_offset_of(cursor))
             while not tenant.record_feed.is_closed:
-                await _wait(tenant, agenda)
+                await _wait(tenant, stream.principal, agenda)
                 cursor = _current_cursor(tenant, agenda.cursor)
                 previous_agenda, update = agenda, partial(update_agenda, tenant, stream.principal, self.wanted)
                 agenda = await run_in_thread(partial(update, previous_agenda, cursor))
@@ -155,10 +157,12 @@ def _offset_of(cursor: Cursor) -> Offset:
     return cursor.at, cursor.position
 
 
-async def _wait(tenant: Tenant, agenda: Agenda) -> None:
-    """Wait until there are new records, or the next reminder is due."""
+async def _wait(tenant: Tenant, principal: Principal, agenda: Agenda) -> None:
+    """Wait until there are new records that may concern the principal, or the next reminder is due."""
+    feed, position = tenant.record_feed, agenda.cursor.position
+    reader = find_reader(tenant.rights, tenant.catalog, principal)
     delay = (agenda.next_time - tenant.clock.now()) / 1_000_000
     with suppress(TimeoutError):
         async with asyncio.timeout(min(max(delay, 0), _MAX_WAIT)):
-            if await tenant.record_feed.wait_for_records(agenda.cursor.position):
+            if await feed.wait_for_records(feed.skip_records(position, reader), reader):
                 await asyncio.sleep(_BATCH_SECONDS)
