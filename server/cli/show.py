@@ -219,7 +219,7 @@ def _format_node(node: Mapping[str, Any]) -> Iterator[str]:
     provenance = node["provenance"]
     reason = replace_control_characters(f" ({provenance['reason']})") if provenance["reason"] else ""
     yield f"  valid: {_format_valid_time(node)}; owner: {node['owner']} ({node['domain'].lower()})"
-    author = f"by {provenance['actor']} ({provenance['command']}), position {provenance['position']}{reason}"
+    author = f"by {_name_actor(provenance)} ({provenance['command']}), position {provenance['position']}{reason}"
     yield f"  recorded: {format_time(provenance['recordedAt'])} {author}"
     yield from _format_history(node)
     if facts := _facts(node):
@@ -232,6 +232,11 @@ def _format_node(node: Mapping[str, Any]) -> Iterator[str]:
     if node["relations"]["edges"]:
         yield ""
         yield from _format_relations(node)
+
+
+def _name_actor(change: Mapping[str, Any]) -> str:
+    """Only the staff learns who else has made a change."""
+    return str(change["actor"]) or "somebody else"
 
 
 def _format_profile(node: Mapping[str, Any]) -> Iterator[str]:
@@ -254,7 +259,8 @@ def _format_history(node: Mapping[str, Any]) -> Iterator[str]:
     for version, next_version in reversed(list(itertools.pairwise(node["history"]))):
         change = next_version["provenance"]
         reason = replace_control_characters(f" ({change['reason']})") if change["reason"] else ""
-        yield f"  version {version['version']}: until {format_time(version['retiredAt'])}, by {change['actor']}{reason}"
+        until = format_time(version["retiredAt"])
+        yield f"  version {version['version']}: until {until}, by {_name_actor(change)}{reason}"
         for name, value in version["properties"].items():
             if value != next_version["properties"].get(name):
                 yield replace_control_characters(f"    {name}: {value}")

@@ -52,6 +52,8 @@ Line = dict[str, Any]
 type EventSelection = Callable[[Event], Event | None]
 """Returns an event as it is exported, or None to leave it out."""
 
+_Change = ItemRecorded | ItemRetired | RelationRecorded | RelationRetired
+
 
 @dataclass(frozen=True, slots=True)
 class Export:
@@ -78,8 +80,11 @@ class Export:
         }  # fmt: skip
 
     def select_events(self, record: Record) -> Iterator[Event]:
+        hides_reasons = self.find_actor(record) != record.actor
         for event in record.events:
             selected_event = self.select_event(event)
+            if hides_reasons and isinstance(selected_event, _Change):
+                selected_event = replace(selected_event, reason="")
             if selected_event and not self.has_vectors:
                 selected_event = _remove_vector(selected_event)
             if selected_event:
@@ -97,11 +102,9 @@ class ExportPart:
 def create_export(view: ReadView, *, history: bool, vectors: bool) -> Export:
     """Return the export of what the principal of the view may see. Without `history`, it has only the current versions
     of items and relations. The view must show items whatever their valid time."""
-    export = _select_contents(view, history=history, vectors=vectors)
+    export = replace(_select_contents(view, history=history, vectors=vectors), find_actor=partial(find_actor, view))
     if view.scope.hides_authors:
-        export = replace(
-            export, select_event=_hide_owners(view, export.select_event), find_actor=partial(find_actor, view)
-        )
+        export = replace(export, select_event=_hide_owners(view, export.select_event))
 
     catalog = view.catalog
     if catalog.partitions is None:
@@ -239,7 +242,7 @@ def _select_visible(view: ReadView) -> EventSelection:
     """Select the changes of items and relations that the principal may see. References to other items are left out."""
 
     def select(event: Event) -> Event | None:
-        if not isinstance(event, ItemRecorded | ItemRetired | RelationRecorded | RelationRetired):
+        if not isinstance(event, _Change):
             return None
         if not is_visible(view, event):
             return None

@@ -372,7 +372,7 @@ class ApiClasses(InputClasses):
     def version(self, class_: Any, node: NodeType) -> None:
         state = "The node and its relations just after the change; null if it lacked the label of its type then."
         members = {
-            "actor": attribute("actor", str, "ID of the principal that made the change."),
+            "actor": attribute("actor", str, "Who made the change. Only the staff sees the IDs of others."),
             "reason": attribute("reason", str | None, "The reason that was given; null if none was."),
             "recorded_at": attribute("recordedAt", Timestamp, "When the change was recorded."),
             "position": attribute(

@@ -69,6 +69,7 @@ class OutdatedAnswerFeed:
                 causes = [changes_by_root[root] for root in roots if root in changes_by_root]
                 # A neighbour that has lost its relation is as it was.
                 neighbours = view.last_known_items(root for root in roots if root not in changes_by_root)
+                actor = find_actor(view, record)
                 message = AnswerOutdated(
                     cursor=format_cursor(ChangeCursor(record.position, index)),
                     answer=answer,
@@ -76,9 +77,9 @@ class OutdatedAnswerFeed:
                     + [strawberry.ID(it.id) for it in neighbours],
                     position=Position(record.position),
                     recorded_at=Timestamp(record.recorded_at),
-                    actor=find_actor(view, record),
+                    actor=actor,
                     command=public_command_name(record.command),
-                    reason=((causes or relation_changes)[0].reason or None) if roots else None,
+                    reason=((causes or relation_changes)[0].reason or None) if roots and actor else None,
                 )
                 messages.append((index, message))
             return messages

@@ -76,7 +76,7 @@ class ChangeMessage(Message):
     matches: bool = field(MATCHES)
     position: Position = field("Journal position of the change.")
     recorded_at: Timestamp = field("When the change was recorded.")
-    actor: str = field("ID of the principal that made the change.")
+    actor: str = field("Who made the change. Only the staff sees the IDs of others.")
     command: str = field("The mutation that made the change, such as `remember`, `recordEvents` or `correctItem`.")
     reason: str | None = field("The reason that was given for the change; null if none was.")
 
@@ -118,7 +118,7 @@ class AnswerOutdated(Message):
     changed_ids: list[strawberry.ID] = field("IDs of the items of this change on which it relied.")
     position: Position = field("Journal position of the change.")
     recorded_at: Timestamp = field("When the change was recorded.")
-    actor: str = field("ID of the principal that made the change.")
+    actor: str = field("Who made the change. Only the staff sees the IDs of others.")
     command: str = field("The mutation that made the change, such as `correctItem`.")
     reason: str | None = field("The reason that was given for the change; null if none was.")
 

@@ -312,7 +312,7 @@ class Lineage:
 
 @strawberry.type(description="The journal's record of a change to an item or relation.")
 class Change:
-    actor: str = field("ID of the principal that made the change.")
+    actor: str = field("Who made the change. Only the staff sees the IDs of others.")
     command: str = field("The mutation that made the change, such as `remember`, `recordEvents` or `correctItem`.")
     reason: str | None = field("The reason that was given for the change; null if none was.")
     recorded_at: Timestamp = field("When the change was recorded.")
