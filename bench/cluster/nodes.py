@@ -23,9 +23,8 @@ REMEMBER = """mutation ($text: String!) {
 CHANGE_NODE = """mutation ($name: String!, $action: ClusterNodeAction!) {
   changeClusterNode(input: {name: $name, action: $action}) { __typename }
 }"""
-CREATE_KEY = (
-    """mutation { createKey(input: {name: "bot", principal: "bot"}) { ... on KeyPayload { secret key { id } } } }"""
-)
+CREATE_KEY = """mutation { createKey(input: {name: "bot", principal: "bot", role: MEMBER}) {
+        ... on KeyPayload { secret key { id } } } }"""
 REVOKE_KEY = "mutation ($id: ID!) { revokeKey(input: {id: $id}) { __typename } }"
 DRAINS = 20
 ELECTIONS = 9

@@ -94,8 +94,6 @@ class Connection(SyncTransport):
     def acting_for(self, principal: str) -> Self:
         connection = super().acting_for(principal)
         connection.principal = principal
-        # Also with an administrator's key, as under `open`, a user changes only their own items.
-        connection._identity_headers["x-memql-end-user"] = "true"
         connection._identity_headers.pop(_PARTITION_HEADER, None)  # A user's requests go to their own partition.
         return connection
 

@@ -1,6 +1,7 @@
 """Requests on behalf of one end user of a service, which has the rights of that user and no others."""
 
 import asyncio
+from collections.abc import Mapping
 from dataclasses import replace
 
 from pydantic_core import PydanticCustomError
@@ -13,7 +14,7 @@ from server.auth.identity import LOCAL, ROLES, Identity, PrincipalKind, Role, Sc
 
 PRINCIPAL_HEADER = "X-MemQL-Principal"
 END_USER_HEADER = "X-MemQL-End-User"
-"""With the value `true`, the principal is treated as the user of a service, whatever the role of the caller is."""
+"""With the value `false`, an administrator acts for a principal that may be no end user, such as a service."""
 _MISSING_VALUES = frozenset({"*", "undefined", "null", "None", "[object Object]"})
 """What programs send for everybody, or for a variable without a value."""
 
@@ -22,6 +23,18 @@ def read_principal(headers: Headers) -> str | None:
     """Return the name in the header, which is UTF-8. Other bytes give a name that `act_as` refuses."""
     value = headers.get(PRINCIPAL_HEADER)
     return value and value.encode("latin-1").decode(errors="surrogateescape")
+
+
+def read_socket_principal(headers: Headers, payload: Mapping[str, object]) -> str | Refusal | None:
+    """Return the name in the headers of a WebSocket, or in the payload of its `connection_init`."""
+    named = read_principal(headers)
+    for value in (value for name, value in payload.items() if name.lower() == "principal"):
+        if not isinstance(value, str):  # If it were ignored, the connection would have all rights of its key.
+            return forbidden("WRONG_PRINCIPAL", "the principal must be a string", "principal", "put it into quotes")
+        if named not in (None, value):  # The header may be a gateway's, and the payload that of its user.
+            return forbidden("WRONG_PRINCIPAL", f"this is not the user of {PRINCIPAL_HEADER}", "principal", "omit it")
+        named = value
+    return named
 
 
 def is_placeholder(name: str) -> bool:
@@ -42,8 +55,8 @@ def check_name(name: str) -> str:
 async def act_as(
     identity: Identity, principal: str | None, headers: Headers, tenant: str, keys: KeyStore | None
 ) -> Identity | Refusal:
-    """Return the caller's identity, reduced to that of `principal`, for whom it must act. The role is `user` for a
-    service or a user and with `END_USER_HEADER`, else at most `member`."""
+    """Return the caller's identity, reduced to that of `principal`, for whom it must act. The role is at most `user`,
+    or `member` for the caller's own name and with `END_USER_HEADER`."""
     if principal is None:
         return identity
     caller = identity.principal
@@ -54,10 +67,12 @@ async def act_as(
         message = "these credentials do not act for this principal"
         hint = "use one of the `owners` of the key or token, or a key of the role `service`"
         return forbidden("WRONG_PRINCIPAL", message, PRINCIPAL_HEADER, hint)
-    is_requested = headers.get(END_USER_HEADER) == "true" and identity.role is not Role.USER
-    is_served = identity.role is Role.SERVICE or is_requested
+
+    is_any_principal = caller.admin and headers.get(END_USER_HEADER) == "false"
+    is_served = identity.role is not Role.USER and not is_any_principal
     if is_served and (refusal := await _check_end_user(identity, principal, tenant, keys)):
         return refusal
+
     # Somebody who uses their own key keeps its role.
     is_end_user = identity.role is Role.USER or (is_served and principal != caller.id)
     scopes = ROLES[Role.MEMBER] if identity.has_scope(Scope.ADMIN) else identity.scopes & ROLES[Role.MEMBER]

@@ -73,7 +73,7 @@ class Identity:
     tenant: str | None = None
     expires_at: int | None = None
     key: str = ""
-    role: Role = Role.MEMBER
+    role: Role = Role.USER
     kind: PrincipalKind = PrincipalKind.USER
     session_id: str | None = None
     credentials: str = field(default="", repr=False, compare=False)

@@ -24,7 +24,10 @@ log = structlog.get_logger("memql")
 
 MAX_EXPIRY = 253_402_214_400
 """The last day of the year 9999: later times cannot be represented."""
-_ROLE_NAMES = {role.value: role.value for role in ROLES}
+_ROLE_NAMES = tuple(role.value for role in ROLES)
+_UNMAPPED_ROLES = {role.value: role.value for role in (Role.READER, Role.CONTRIBUTOR, Role.USER)}
+"""The roles that a token can name without `role_names`. A provider's `member` or `admin` may be that of any customer's
+own organization, so a role above a user's must be mapped."""
 _READABLE_CHARACTERS, _DIGEST_CHARACTERS = 30, 32
 """The parts of a derived name. With the hyphen between them, it is as long as the name of a tenant may be."""
 _REMEMBERED_WARNINGS = 1_000
@@ -38,7 +41,7 @@ class ClaimMapping:
 
     def __init__(self, settings: Jwt) -> None:
         self._settings = settings
-        self._role_names = dict(_split_pairs(settings.role_names)) or _ROLE_NAMES
+        self._role_names = dict(_split_pairs(settings.role_names)) or _UNMAPPED_ROLES
         self._tenant_names = dict(_split_pairs(settings.tenant_names))
         self._team_names = dict(_split_pairs(settings.team_names))
         self._warnings: FIFOCache[tuple[str, str | None], None] = FIFOCache(_REMEMBERED_WARNINGS)
@@ -60,7 +63,7 @@ class ClaimMapping:
         if role is None:
             remedy = "see `auth.jwt.default_role` and `role_names`"
             return f"this token names no role: {', '.join(self._role_names)} (claim `{settings.role_claim}`); {remedy}"
-        owners = find_claim(claims, settings.owners_claim)
+        owners = find_claim(claims, settings.owners_claim) if settings.owners_claim else None
         owners = [] if owners is None else owners
         if not isinstance(owners, list) or len(owners) > MAX_OWNERS or not all(map(is_principal_name, owners)):
             return f"this token does not list owners (claim `{settings.owners_claim}`)"
@@ -88,7 +91,7 @@ class ClaimMapping:
             (settings.agent_claim, False),
             (settings.teams_claim, False),
         )
-        default_paths = (defaults.tenant_claim, defaults.role_claim, defaults.owners_claim, defaults.agent_claim)
+        default_paths = (defaults.tenant_claim, defaults.role_claim, defaults.agent_claim)
         paths = [path for path, is_needed in is_expected if is_needed or path not in default_paths]
         return [path for path in paths if path and find_claim(claims, path) is None]
 

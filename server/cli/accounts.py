@@ -38,7 +38,7 @@ PasswordFile = Annotated[
 def create_account(
     connection: ConnectionOptions,
     name: Name,
-    role: Role = "member",
+    role: Role = "user",
     principal: Principal = None,
     owner: Owners = None,
     password_file: PasswordFile = None,
@@ -54,7 +54,7 @@ def create_account(
 def invite_account(
     connection: ConnectionOptions,
     name: Name,
-    role: Role = "member",
+    role: Role = "user",
     principal: Principal = None,
     owner: Owners = None,
     output_format: FormatOption = "table",

@@ -30,8 +30,10 @@ def create_key(
             "items of their own. member: also writes those of the organization. service: a member that may act as any "
             "user (--as). curator: a member that also erases and reads the audit log. admin: everything."
         ),
-    ] = "member",
-    user: Annotated[bool, typer.Option("--user", help="The principal is a person. Default: an agent.")] = False,
+    ] = "user",
+    user: Annotated[
+        bool, typer.Option("--user", help="The principal is a person. Default: an agent, unless the role is user.")
+    ] = False,
     owner: Annotated[
         list[str] | None,
         typer.Option(metavar="NAME", help="Another principal that it acts for. May be repeated."),
@@ -50,7 +52,7 @@ def create_key(
     It can't be shown again. Only the key goes to standard output, so that it can be written to a file without appearing
     on the screen. Its other data goes to standard error.
 
-    [bold]memql keys create "support bot" --principal bot --owner ada > bot.key[/bold]
+    [bold]memql keys create "support bot" --principal bot --role member > bot.key[/bold]
     """
     from datetime import timedelta
 

@@ -110,9 +110,7 @@ class ConnectionOptions(DataOptions):
     ] = None
     acting_for: Annotated[
         str | None,
-        _shared_option(
-            "--as", metavar="NAME", help="Act for this user, and see only what they see. Default: yourself."
-        ),
+        _shared_option("--as", metavar="NAME", help="Act for this user, with only their rights. Default: yourself."),
     ] = None
     partition: Annotated[
         str | None,
@@ -130,9 +128,10 @@ class ConnectionOptions(DataOptions):
     @property
     def request_headers(self) -> Mapping[str, str]:
         """The headers of all requests, apart from those for the tenant and the key."""
-        headers = {"x-memql-principal": self.acting_for, "x-memql-max-staleness": self.max_staleness}
-        headers["x-memql-partition"] = self.partition
-        return {name: str(value) for name, value in headers.items() if value}
+        options = {"x-memql-max-staleness": self.max_staleness, "x-memql-partition": self.partition}
+        headers = {name: str(value) for name, value in options.items() if value}
+        # The server refuses an empty name, as from an unset variable. Without the header, the command had all rights.
+        return headers if self.acting_for is None else headers | {"x-memql-principal": self.acting_for}
 
     @property
     def arguments(self) -> list[str]:

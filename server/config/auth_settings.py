@@ -71,15 +71,14 @@ class Jwt(BaseModel):
     principal_claim: str = Field("sub", min_length=1)
     """Claim with the principal."""
     role_claim: str = Field("role", min_length=1)
-    """Claim with the role: reader, contributor, user, member, service, curator or admin. Of an array, the last one in
-    this order applies."""
+    """Claim with the role. Of an array, the role with the most rights applies."""
     role_names: str = ""
-    """Roles by the values of their claim, such as authenticated=user,Memory.Admin=admin. Other values are then ignored,
-    also `admin`. Empty: the value is the name."""
+    """Roles by the values of their claim, such as authenticated=user,Memory.Admin=admin. Other values are ignored.
+    Empty: only the values reader, contributor and user count, each as the role of that name."""
     default_role: str = ""
     """Role of tokens that name none, usually user. Empty: they are refused."""
-    owners_claim: str = Field("owners", min_length=1)
-    """Claim with the owners whose items the principal acts for. Without it the principal acts only for itself."""
+    owners_claim: str = ""
+    """Claim with the owners whose items the principal acts for, such as owners. Empty: it acts only for itself."""
     teams_claim: str = ""
     """Claim with the teams of the principal, such as groups. Empty: only a service names the members of teams."""
     team_names: str = ""

@@ -258,8 +258,8 @@ def create_caller_headers(identity: Identity, authorization: str | None, princip
         authorization = f"Bearer {identity.credentials}"
     # The payload of a WebSocket may have line breaks where a header has spaces.
     headers = {"authorization": authorization and " ".join(authorization.split()), PRINCIPAL_HEADER: principal}
-    if principal is not None and identity.principal.is_end_user:
-        headers[END_USER_HEADER] = "true"
+    if principal is not None:
+        headers[END_USER_HEADER] = "true" if identity.principal.is_end_user else "false"
     return {name: value for name, value in headers.items() if value is not None}
 
 

@@ -38,7 +38,7 @@ from engine.tenant.tenant_source import check_tenant_name
 from memql.catalog.partitions import HOME
 from memql.errors import Problem, Reason, Refusal
 from server.auth.credential_expiry import CredentialMonitor, EndReason
-from server.auth.end_users import END_USER_HEADER, PRINCIPAL_HEADER, act_as, read_principal
+from server.auth.end_users import END_USER_HEADER, PRINCIPAL_HEADER, act_as, read_principal, read_socket_principal
 from server.auth.identity import FORBIDDEN, AuthenticationFunction, Identity
 from server.auth.origins import may_be_forged
 from server.config.request_limits import RequestLimits
@@ -332,7 +332,9 @@ class Endpoint(GraphQL[Context, None]):
         taken from the HTTP headers.
         """
         credentials = {str(name).lower(): value for name, value in payload.items() if isinstance(value, str)}
-        principal = credentials.get("principal", read_principal(socket.headers))
+        principal = read_socket_principal(socket.headers, payload)
+        if isinstance(principal, Refusal):
+            return principal
         identity = await self._authenticate(socket, credentials.get("authorization"))
         if isinstance(identity, Refusal):
             return identity

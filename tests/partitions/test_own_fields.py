@@ -39,7 +39,7 @@ def ask(db, query, user=None):
     headers = {"authorization": f"Bearer {(db.path / 'admin.key').read_text().strip()}"}
     headers["x-memql-tenant"] = db.tenant_name
     if user:
-        headers |= {"x-memql-principal": user, "x-memql-end-user": "true"}
+        headers |= {"x-memql-principal": user}
     body = httpx.post(
         f"{db.url}/graphql/app", json={"query": query}, headers=headers, timeout=MAX_SECONDS, trust_env=False
     ).json()

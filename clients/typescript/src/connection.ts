@@ -47,9 +47,8 @@ export class Connection {
   private deadline: AbortController | undefined;
   private transport: Transport;
   private readonly userTransport: Transport;
-  /** The headers of each, without the principal. */
+  /** The headers of `transport`, without the principal. */
   private headers: ClientOptions["headers"];
-  private readonly userHeaders: ClientOptions["headers"];
   /** What all users of a database have in common. */
   private readonly shared = {
     position: 0,
@@ -64,16 +63,12 @@ export class Connection {
   ) {
     this.transport = new Transport(url, options);
     this.headers = options.headers;
-    // Also with an administrator's key, as under `open`, a user changes only their own items. A page has no such key,
-    // and a gateway of another origin may allow only the headers that it knows.
-    const headers = { ...options.headers, "x-memql-end-user": "true" };
-    this.userTransport = globalThis.location ? this.transport : new Transport(url, { ...options, headers });
-    this.userHeaders = globalThis.location ? options.headers : headers;
+    this.userTransport = this.transport;
   }
 
   actingFor(principal: string): Connection {
     const transport = this.userTransport.actingFor(principal);
-    const changes = { principal, transport, headers: this.userHeaders };
+    const changes = { principal, transport, headers: this.options.headers };
     return Object.assign(Object.create(Connection.prototype) as Connection, this, changes);
   }
 

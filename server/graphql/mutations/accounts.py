@@ -29,7 +29,7 @@ class InviteAccountInput:
     owners: list[strawberry.ID] = strawberry.field(
         description="Other principals that the person acts for.", default_factory=list
     )
-    role: RoleName = strawberry.field(description="Role of the principal in the tenant.", default=RoleName.MEMBER)
+    role: RoleName = strawberry.field(description="Role of the principal in the tenant.", default=RoleName.USER)
 
 
 @strawberry.input(description="A new account for this tenant, with its password.")

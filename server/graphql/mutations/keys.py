@@ -36,7 +36,7 @@ class CreateKeyInput:
     owners: list[strawberry.ID] = strawberry.field(
         description="Other principals that it acts for: it can read and own items in their name.", default_factory=list
     )
-    role: RoleName = strawberry.field(description="Role of the principal in the tenant.", default=RoleName.MEMBER)
+    role: RoleName = strawberry.field(description="Role of the principal in the tenant.", default=RoleName.USER)
     scopes: list[RequiredScope] | None = optional_field(
         "Some of the role's scopes, including `READ`. Default: all of them."
     )

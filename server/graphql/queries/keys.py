@@ -31,7 +31,7 @@ class RoleName(Enum):
         "An end user: reads their own items and those of the organization, and writes only private items of their own. "
         "Scopes: read, propose, write.",
     )
-    MEMBER = member("member", "Reads and writes: the usual role of an agent. Scopes: read, propose, write.")
+    MEMBER = member("member", "Staff: also writes the organization's items. Scopes: read, propose, write.")
     SERVICE = member(
         "service",
         "A member that may also act as any end user, with the role `USER`, by the header `X-MemQL-Principal`. Scopes: "

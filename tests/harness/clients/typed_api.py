@@ -28,8 +28,7 @@ class TypedApi:
     headers: tuple[tuple[str, str], ...] = ()
 
     def acting_for(self, user: str, *, is_end_user: bool = False) -> TypedApi:
-        role = (("x-memql-end-user", "true"),) if is_end_user else ()
-        return replace(self, headers=(("x-memql-principal", user), *role))
+        return replace(self, headers=(("x-memql-principal", user), ("x-memql-end-user", str(is_end_user).lower())))
 
     async def post(self, query: str, path: str = "/graphql/app", /, **variables: Any) -> dict[str, Any]:
         return (await self.http.post(path, json={"query": query, "variables": variables}, headers=self.headers)).json()

@@ -25,7 +25,7 @@ async def test_service_has_the_rights_of_the_user_alone(caller: Any, role: str) 
     headers = await create_service(caller, role=role) | {HEADER: "ann"}
     response = await caller.http.post("/graphql", json={"query": ME_QUERY}, headers=headers)
     data = response.json()["data"]
-    expected_role, scopes = ("READER", ["READ"]) if role == "READER" else ("MEMBER", ["READ", "PROPOSE", "WRITE"])
+    expected_role, scopes = ("READER", ["READ"]) if role == "READER" else ("USER", ["READ", "PROPOSE", "WRITE"])
     assert data["me"] == {"principal": "ann", "owners": [], "role": expected_role, "scopes": scopes}
     assert [node["text"] for node in data["memories"]["nodes"]] == ["a secret of ann", "known to all"]
     document = 'mutation { remember(input: {text: "x", owner: "bob"}) { ... on Error { problems { code } } } }'
@@ -96,7 +96,7 @@ async def test_internal_principals_cannot_be_used(caller: Any) -> None:
         assert response.status_code == status
 
 
-@pytest.mark.parametrize(("headers", "role"), [({}, "MEMBER"), ({"x-memql-end-user": "true"}, "USER")])
+@pytest.mark.parametrize(("headers", "role"), [({}, "USER"), ({"x-memql-end-user": "false"}, "MEMBER")])
 async def test_administrator_chooses_the_role_of_a_principal(caller, headers, role):
     """With TEST_FORWARDED, the choice and the ID of the request pass through another node."""
     headers = headers | {"x-memql-principal": "ann", "x-request-id": "job-7"}

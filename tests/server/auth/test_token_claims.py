@@ -30,7 +30,10 @@ def describe_caller(settings, claims) -> str:
         (ENTRA | {"default_role": "user"}, {"tid": GUID}, f"user of {GUID}"),
         (ENTRA | {"default_role": "user"}, {"tid": GUID, "roles": ["Memory.Read"]}, f"reader of {GUID}"),
         (ENTRA | {"default_role": "user"}, {"tid": GUID, "roles": ["admin"]}, f"user of {GUID}"),
-        (KEYCLOAK, {"realm_access": {"roles": ["offline_access", "member", "reader"]}}, "member of shop"),
+        (KEYCLOAK, {"realm_access": {"roles": ["offline_access", "member", "reader"]}}, "reader of shop"),
+        (KEYCLOAK | {"role_names": "member=member"}, {"realm_access": {"roles": ["member"]}}, "member of shop"),
+        *((ORGANIZATIONS, {"org_id": "acme", "role": role}, "user of acme")
+          for role in ("admin", "curator", "service", "member")),
         (KEYCLOAK, {"realm_access": {"roles": ["user"]}, "tenant": ["acme"]}, "user of acme"),
         (KEYCLOAK | {"role_claim": "resource_access.app.example.roles"},
          {"resource_access": {"app.example": {"roles": ["reader"]}, "app": {"roles": ["admin"]}}}, "reader of shop"),
@@ -41,7 +44,7 @@ def describe_caller(settings, claims) -> str:
         (ORGANIZATIONS | {"tenant_names": "org_2aBcD=acme, b3Jn==globex"}, {"org_id": "b3Jn="}, "user of globex"),
         (ORGANIZATIONS | {"derive_tenants": True}, {"org_id": "org_2aBcD"},
          "user of org-2abcd-ce3eb411f9c4230f37cbe4570f570681"),
-        ({"role_claim": "https://app.example/claims.role"},
+        ({"role_claim": "https://app.example/claims.role", "role_names": "service=service"},
          {"tenant": "acme", "https://app.example/claims": {"role": "service"}}, "service of acme"),
     ],
 )  # fmt: skip

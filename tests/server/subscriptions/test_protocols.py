@@ -7,7 +7,7 @@ from typing import Any
 import httpx
 import pytest
 from websockets.asyncio.client import connect
-from websockets.exceptions import InvalidStatus
+from websockets.exceptions import ConnectionClosed, InvalidStatus
 
 from tests.harness.servers.server_process import PROTOCOL, ServerProcess, connect_websocket, execute, wait_until_closed
 from tests.harness.waiting import MAX_SECONDS
@@ -394,6 +394,13 @@ async def test_principal_is_set_by_header_or_payload(url: str) -> None:
         for socket in (one, two):
             await socket.subscribe("{ me { principal } }")
             assert await socket.data() == {"principal": "ann"}
+
+
+@pytest.mark.parametrize(("header", "principal"), [({}, 42), ({}, None), ({"x-memql-principal": "ann"}, "bob")])
+async def test_principal_of_the_payload_is_neither_ignored_nor_preferred(url, header, principal):
+    with pytest.raises(ConnectionClosed, match="WRONG_PRINCIPAL"):
+        async with connect_websocket(url, {"principal": principal}, headers=header):
+            pass
 
 
 # Server-sent events

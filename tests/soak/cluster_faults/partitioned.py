@@ -72,7 +72,7 @@ class PartitionedClients:
 
     async def execute(self, user: str | None, query: str, **variables: object) -> dict[str, Any]:
         """Repeat an operation of a user, or else of the administrator, until it succeeds."""
-        headers = {"x-memql-tenant": TENANT} | ({"x-memql-principal": user, "x-memql-end-user": "true"} if user else {})
+        headers = {"x-memql-tenant": TENANT} | ({"x-memql-principal": user} if user else {})
         while True:
             request = {"query": query, "variables": variables}
             try:

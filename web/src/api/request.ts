@@ -102,18 +102,17 @@ function send<Result, Variables>(
 
 /** Return the headers that say who sends a request, and for which tenant. */
 export function callerHeaders(tenant: string | undefined): Record<string, string> {
-  const { name, endUser } = splitTenant(tenant);
+  const { name, endUser = viewedPrincipal } = splitTenant(tenant);
   return {
     ...authorizationHeaders(),
     ...(name && { "x-memql-tenant": name }),
-    ...(viewedPrincipal && actingFor(viewedPrincipal)),
-    ...(endUser && { ...actingFor(endUser), "x-memql-end-user": "true" }),
+    ...(endUser && { "x-memql-principal": encodeHeader(endUser) }),
   };
 }
 
-/** Return the header of a request that sees what a user sees. */
+/** Return the headers of a request that sees what an owner of items sees, who may also be a service or `local`. */
 export function actingFor(user: string): Record<string, string> {
-  return { "x-memql-principal": encodeHeader(user) };
+  return { "x-memql-principal": encodeHeader(user), "x-memql-end-user": "false" };
 }
 
 /** Returns a character for each byte of the text in UTF-8, since `fetch` sends a byte for each character. */

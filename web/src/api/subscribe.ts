@@ -1,7 +1,5 @@
 import { createClient, type Client, type FormattedExecutionResult, type Sink } from "graphql-ws";
-import type { ApiError } from "./errors";
 import type { Operation } from "./operation";
-import { requestMessages } from "./request";
 import { authorizationHeaders, viewedPrincipal } from "./session";
 import { splitTenant } from "./tenant";
 
@@ -36,14 +34,14 @@ function clientOf(tenant: string | undefined): Client {
   if (!client) {
     const url = new URL("graphql", document.baseURI);
     url.protocol = url.protocol.replace("http", "ws");
-    const { name, partition } = splitTenant(tenant);
+    const { name, partition, endUser } = splitTenant(tenant);
     client = createClient({
       url: url.href,
       connectionParams: () => ({
         ...authorizationHeaders(),
         tenant: name,
         partition,
-        principal: viewedPrincipal,
+        principal: endUser ?? viewedPrincipal,
       }),
       retryAttempts: Infinity,
       retryWait: (retries) =>
@@ -74,21 +72,18 @@ export function subscribe<Result extends object, Variables extends { after?: str
   tenant: string | undefined,
   subscriber: Subscriber<Result>,
 ): () => void {
-  // Only a header gives the rights of an end user, and browsers send none with a WebSocket.
-  const client = splitTenant(tenant).endUser ? undefined : clientOf(tenant);
+  const client = clientOf(tenant);
   // graphql-ws sends this object again whenever it reconnects, so the subscription continues after the last cursor.
   const position = { ...variables };
   let stop = () => {};
   let isStopped = false;
-  let hasFailed = false;
 
   const setState = (state: ConnectionState, problem?: string) => {
-    hasFailed = state === "failed";
     if (!isStopped) subscriber.onStateChange?.(state, problem);
   };
   const stopListening = [
-    client?.on("connected", () => setState("live")),
-    client?.on("closed", () => setState("waiting")),
+    client.on("connected", () => setState("live")),
+    client.on("closed", () => setState("waiting")),
   ];
 
   function start() {
@@ -116,41 +111,20 @@ export function subscribe<Result extends object, Variables extends { after?: str
         setState("failed", Array.isArray(problem) ? problem[0]?.message : "The connection was closed.");
       },
       complete() {
-        if (!client && !hasFailed) setState("waiting");
         // The server ends subscriptions that are far behind, and all of them when it stops.
         if (!isStopped) setTimeout(() => !isStopped && start(), 500);
       },
     };
-    stop = client
-      ? client.subscribe<Result>(
-          { query: operation.text, operationName: operation.name, variables: position },
-          sink,
-        )
-      : streamEvents(operation, position, tenant, sink);
+    stop = client.subscribe<Result>(
+      { query: operation.text, operationName: operation.name, variables: position },
+      sink,
+    );
   }
   start();
-  if (client && connectedClients.has(client)) queueMicrotask(() => setState("live"));
+  if (connectedClients.has(client)) queueMicrotask(() => setState("live"));
   return () => {
     isStopped = true;
     stop();
-    for (const remove of stopListening) remove?.();
+    for (const remove of stopListening) remove();
   };
-}
-
-/** Pass the server-sent events of a subscription to `sink` until the returned function is called. */
-function streamEvents<Result, Variables>(
-  operation: Operation<Result, Variables>,
-  variables: Variables,
-  tenant: string | undefined,
-  sink: ResultSink<Result>,
-): () => void {
-  const abort = new AbortController();
-  async function receive() {
-    for await (const data of requestMessages(operation, variables, tenant, abort.signal)) sink.next({ data });
-  }
-  receive().then(
-    () => sink.complete(),
-    (error: unknown) => ((error as ApiError).isRetryable ? sink.complete() : sink.error([error])),
-  );
-  return () => abort.abort();
 }

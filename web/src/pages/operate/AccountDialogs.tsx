@@ -42,7 +42,7 @@ export function InviteDialog({ onInvited }: { onInvited: OnInvited }) {
 
 function InviteForm({ onInvited }: { onInvited: OnInvited }) {
   const [name, setName] = useState("");
-  const [rights, setRights] = useState<Rights>({ role: "MEMBER", owners: "" });
+  const [rights, setRights] = useState<Rights>({ role: "USER", owners: "" });
   const write = useWrite(InviteAccount);
   const invite = useMutation<InvitationDetailsFragment, ApiError>({
     mutationFn: async () => {

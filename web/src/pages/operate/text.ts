@@ -110,7 +110,7 @@ export const text = {
     READER: "Reads.",
     CONTRIBUTOR: "Also proposes changes, which wait on the page Review: for sources that you don't trust.",
     USER: "Reads, and writes only private items of their own.",
-    MEMBER: "Reads and writes: the usual role of an agent.",
+    MEMBER: "Staff: also writes the organization's items.",
     SERVICE: "A member that may also act as any end user.",
     CURATOR: "Also erases what others wrote, and reads the audit log.",
     ADMIN: "Has full access to the tenant.",
