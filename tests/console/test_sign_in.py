@@ -54,6 +54,7 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
         settings = provider.write_settings(directory) | {
             "auth.public_url": url, "auth.oidc.label": "Example ID", "auth.jwt.default_tenant": "default",
             "auth.passwords.registration": "approval", "base_path": "/memory/", "processes": 2,
+            "auth.jwt.role_names": "curator=curator",
         }  # fmt: skip
         server = ServerProcess(directory / "data", **settings)
         server.start()

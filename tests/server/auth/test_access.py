@@ -202,7 +202,7 @@ def test_admin_key_is_created_once(store: KeyStore, tmp_path: Path) -> None:
 
 async def _request_key(caller: Any, **options: Any) -> str:
     document = "mutation ($input: CreateKeyInput!) { k: createKey(input: $input) { ... on KeyPayload { secret } } }"
-    data = await caller.ask(document, None, input={"name": "bot", "principal": "bot", **options})
+    data = await caller.ask(document, None, input={"name": "bot", "principal": "bot", "role": "MEMBER", **options})
     secret: str = data["k"]["secret"]
     return secret
 

@@ -18,6 +18,12 @@ SUPABASE = {"role_names": "authenticated=user", "default_tenant": "shop"}
 ORGANIZATIONS = {"tenant_claim": "org_id", "default_role": "user"}
 
 
+def test_claim_of_owners_counts_only_if_a_setting_names_it():
+    claims = {"sub": "ada", "exp": 2_000_000_000, "tenant": "shop", "role": "user", "owners": ["ben"]}
+    identities = (ClaimMapping(settings).create_identity(claims) for settings in (Jwt(), Jwt(owners_claim="owners")))
+    assert [identity.principal.owners for identity in identities] == [set(), {"ben"}]
+
+
 def describe_caller(settings, claims) -> str:
     identity = ClaimMapping(Jwt(**settings)).create_identity({"sub": "ada", "exp": 2_000_000_000, **claims})
     return identity if isinstance(identity, str) else f"{identity.role.value} of {identity.tenant}"

@@ -47,7 +47,7 @@ def make_claims(**changes: Any) -> dict[str, Any]:
     """Return valid claims with some changes. None removes a claim."""
     now = SystemClock().now() // 1_000_000
     defaults = {"iss": ISSUER, "aud": AUDIENCE, "sub": "ada", "iat": now, "exp": now + 600, "tenant": "default"}
-    return {name: value for name, value in {**defaults, "role": "member", **changes}.items() if value is not None}
+    return {name: value for name, value in {**defaults, "role": "user", **changes}.items() if value is not None}
 
 
 def sign_token(key: Any = ED25519_KEY, algorithm: str = "EdDSA", kid: str = "ed", **changes: Any) -> str:
@@ -106,7 +106,8 @@ def open_token_server(open_server: Callable[..., Any], provider: IdentityProvide
     async def run_server(
         clock: Clock | None = None, failed_attempts: int = 1_000, **settings: Any
     ) -> AsyncIterator[SendQuery]:
-        jwt_settings = Jwt(**{"keys": provider.url, "issuer": ISSUER, "audience": AUDIENCE} | settings)
+        defaults = {"keys": provider.url, "issuer": ISSUER, "audience": AUDIENCE, "owners_claim": "owners"}
+        jwt_settings = Jwt(**defaults | settings)
         auth = Auth(jwt=jwt_settings, failed_attempts=failed_attempts, local=True)
         async with open_server(auth=auth, clock=clock) as caller:
             await caller.do("remember", text="tea")
@@ -126,7 +127,7 @@ async def test_token_identifies_its_caller(open_token_server: Callable[..., Any]
     """The claims determine the principal, the tenant, the role and the owners. The keys are fetched once, for the first
     token."""
     query = "{ me { principal tenant role scopes owners kind expiresAt } }"
-    async with open_token_server() as send_query:
+    async with open_token_server(role_names="user=user,reader=reader,curator=curator") as send_query:
         assert provider.request_count == 0
         curator_token = sign_token(role="curator", owners=["team"], agent=True)
         status, data = await send_query(curator_token, query)
@@ -159,7 +160,8 @@ async def test_token_identifies_its_caller(open_token_server: Callable[..., Any]
         ({"sub": "memql:consolidation"}, "names no principal (claim `sub`)"),
         ({"tenant": None}, "names no tenant (claim `tenant`)"),
         ({"tenant": "../other"}, "names no tenant (claim `tenant`)"),
-        ({"role": None}, "names no role: reader, contributor, user, member, service, curator, admin (claim `role`)"),
+        ({"role": None}, "names no role: reader, contributor, user (claim `role`)"),
+        ({"role": "admin"}, "see `auth.jwt.default_role` and `role_names`"),
         ({"role": ["owner", {"admin": True}]}, "names no role"),
         ({"owners": "everybody"}, "does not list owners"),
         ({"owners": [1]}, "does not list owners"),
