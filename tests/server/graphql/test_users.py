@@ -53,8 +53,7 @@ async def test_a_principal_sees_only_whom_it_acts_for(caller: Caller) -> None:
     stan = caller.acting_as(Principal("u10"))
     await stan.do("remember", text="The hives are behind the shed.", domain="ORGANIZATION")
     honey = await stan.do("remember", text="I sell honey.")
-    (grant,) = (await stan.do("createGrant", recipient="u1", itemIds=honey["ids"]))["ids"]
-    await caller.do("acceptGrant", id=grant)
+    await caller.do("createGrant", owner="u10", recipient="u1", itemIds=honey["ids"])
     assert await find_ids(caller.acting_as(Principal("u1"))) == ["u1"]
     assert await find_ids(caller.acting_as(Principal("u1")), search="Stan") == []
     assert await find_ids(caller.acting_as(Principal("agent", frozenset({"u1", "u2"})))) == ["u2", "u1"]
