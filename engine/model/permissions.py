@@ -14,6 +14,7 @@ from memql.catalog.access_rules import (
     to_team_owner,
 )
 from memql.catalog.catalog import Catalog
+from memql.catalog.kinds import WORK_KINDS
 from memql.catalog.prompt_rules import PromptRules
 from memql.catalog.type_constraints import NodeConstraint
 
@@ -71,7 +72,7 @@ def find_default_owner(catalog: Catalog, principal: Principal, kind: str, labels
 def belongs_to_organization(catalog: Catalog, rules: PromptRules, kind: str, labels: Collection[str]) -> bool:
     """Return whether a shared node is nobody's own: no rule gives its author a right, and it stands for no user."""
     if not catalog.is_own_kind(kind):
-        return False
+        return kind in WORK_KINDS
     if any(type_.has_authors or type_.team for type_ in find_types(catalog, kind, labels)):
         return False
     return not any(node.user_property and node.name in (kind, *labels) for node in rules.summary.nodes)

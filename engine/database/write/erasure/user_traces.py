@@ -10,16 +10,19 @@ from engine.model.events import ItemRecorded, RelationRecorded, StatementExecute
 from engine.model.permissions import belongs_to_organization, find_types
 from engine.model.references import DOMAINS
 from engine.model.tombstones import LEFT_STATE
+from memql.catalog.kinds import WORK_KINDS
 from memql.types.values import Value
 
 
 def find_user_traces(data: StoredItems, user: str) -> set[int]:
-    """Return the nodes of the organization and of teams that have the user's ID in a field with `@user` or `@caller`,
-    or that the user has created or given a text. Their history counts too."""
-    if not data.catalog.types.nodes or data.columns.has_copies:  # The home names them.
+    """Return the nodes, goals and tasks of the organization and of teams that have the user's ID as their assignee or
+    in a field with `@user` or `@caller`, or that the user has created or given a text. Their history counts too."""
+    if data.columns.has_copies:  # The home names them.
         return set()
     versions = np.arange(1, len(data.erased_mask))
     versions = versions[_are_shared_nodes(data, versions) & ~data.columns.column("erased")[versions]]
+    if not len(versions):
+        return set()
     return {*_find_nodes_with_id(data, versions, user), *_find_written_nodes(data, versions, user)}
 
 
@@ -47,13 +50,18 @@ def _are_shared_nodes(data: StoredItems, versions: Numbers) -> Mask:
     columns = data.columns
     is_public = columns.column("domain")[versions] == DOMAINS.index("organization")
     is_of_team = isin_codes(columns.column("owner")[versions], columns.find_codes(columns.team_owners))
-    is_shared: Mask = (is_public | is_of_team) & data.are_of_own_kind(versions)
+    is_node = columns.are_of_kinds(versions, WORK_KINDS)
+    if data.catalog.types.nodes:
+        is_node |= data.are_of_own_kind(versions)
+    is_shared: Mask = (is_public | is_of_team) & is_node
     return is_shared
 
 
 def _find_nodes_with_id(data: StoredItems, versions: Numbers, user: str) -> Iterator[int]:
     fields = {(node.name, node.user_property) for node in data.rules.summary.nodes if node.user_property}
     fields |= {(node.label, it.name) for node in data.catalog.types.nodes for it in node.properties if it.is_caller}
+    if data.are_of_kind(versions, "Task").any():
+        fields.add(("Task", "assignee"))
 
     for label, name in sorted(fields):
         candidates = np.intersect1d(data.find_by_property(name, user), versions)
@@ -91,6 +99,7 @@ def _adds_words(data: StoredItems, version: ItemRecorded) -> bool:
     previous = data.index.items([version.previous])[version.previous].properties
     types = find_types(data.catalog, version.kind, version.labels)
     enums = {field.name for type_ in types for field in type_.properties if field.value.choices}
+    enums |= {"status"} if version.kind in WORK_KINDS else set()
     changed = (value for name, value in version.properties.items() if name not in enums and value != previous.get(name))
     return any(map(_is_text, changed))
 
