@@ -4,6 +4,7 @@ import math
 from decimal import Decimal, InvalidOperation
 
 from memql.catalog.extraction_rules import ExtractedProperty
+from memql.catalog.type_constraints import PropertyConstraint
 from memql.types.comparison import as_time
 from memql.types.values import Value, ValueMismatch, convert_value
 
@@ -11,9 +12,22 @@ MAX_VALUE_CHARACTERS = 2_000
 _BOOLEANS = {"true": True, "false": False}
 _MAX_DIGITS = 40
 
+type _Field = ExtractedProperty | PropertyConstraint
 
-def parse_value(field: ExtractedProperty, text: str) -> Value:
+
+def parse_value(field: _Field, text: str) -> Value:
     """Return the value, or a member of the list, that a text spells; None if it doesn't fit the field."""
+    value = parse_scalar(field, text)
+    return value if value is not None and fits(field, value) else None
+
+
+def fits(field: _Field, value: Value) -> bool:
+    """Return whether a field can have a value, or a list this member."""
+    return field.value.accepts([value] if field.value.is_list else value) and field.range.accepts(value)
+
+
+def parse_scalar(field: _Field, text: str) -> Value:
+    """Like `parse_value`, but the result may break the constraints of the field, such as its range."""
     constraint = field.value
     value: object = text
     if constraint.choices:
@@ -28,8 +42,7 @@ def parse_value(field: ExtractedProperty, text: str) -> Value:
     stored = convert_value(value, "any")
     if stored is None or isinstance(stored, ValueMismatch) or not 0 < len(text) <= MAX_VALUE_CHARACTERS:
         return None
-    is_valid = constraint.accepts([stored] if constraint.is_list else stored) and field.range.accepts(stored)
-    return stored if is_valid else None
+    return stored
 
 
 def _parse_number(text: str, *, is_whole: bool) -> int | float | None:

@@ -17,6 +17,7 @@ from typing import Literal, NamedTuple, cast
 import orjson
 
 from engine.model.state import ItemState
+from engine.text.names.identity import create_identity_key
 from memql.catalog.kinds import CLAIM_KIND, is_lookalike
 from memql.types.values import Value, micros
 
@@ -27,8 +28,9 @@ _NAME_KEY_PARTS = 3
 type Category = Literal["name", "alias", "value", "member", "relation", "end"]
 """A sentence names a thing, gives it another name too, tells a value, a member of a list or a relation, or says that
 the thing is gone. A new name in place of the old one is a value."""
-type Doubt = Literal["value", "name", "ambiguous", "taken"]
-"""Its sentence doesn't confirm the value or the name; the name may mean other nodes; or only one node may have it."""
+type Doubt = Literal["value", "name", "ambiguous", "taken", "misfit"]
+"""Its sentence doesn't confirm the value or the name; the name may mean other nodes; only one node may have it; or the
+value doesn't fit its field."""
 
 
 class Thing(NamedTuple):
@@ -138,6 +140,14 @@ def read_claim(item: ItemState) -> Claim:
         negated=item.properties.get("negated") is True,
     )
     return Claim(item, statement)
+
+
+def summarize_statement(statement: Statement) -> tuple[object, ...]:
+    """Return what a statement keeps when a typo is corrected in its sentence, or the model knows its nodes better."""
+    subject = statement.subject
+    identity = create_identity_key(subject.name) or subject.node
+    value = statement.value.casefold() if isinstance(statement.value, str) else repr(statement.value)
+    return statement.category, subject.label, identity, statement.property, value, statement.details, statement.negated
 
 
 def sort_claims(claims: Iterable[Claim]) -> list[Claim]:

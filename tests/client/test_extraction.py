@@ -182,6 +182,33 @@ def test_an_ambiguous_name_waits_and_a_persons_alias_moves_its_claims(db):
     ]
 
 
+def test_value_outside_its_range_waits_in_review_until_the_type_allows_it(db):
+    put(db, "old", "Norvik was founded in 1993.")
+    put(db, "new", "Norvik was founded in 1404.")
+    (proposal,) = list_proposals(db)
+    assert "1404 as the founded of Company Norvik, but the field doesn't allow that value" in proposal["text"]
+
+    (problem,) = mutate(db, "acceptProposal", id=proposal["id"])["problems"]
+    assert problem["code"] == "TYPE_VIOLATION"
+    assert (list_nodes(db), list_proposals(db)) == ([{"name": "Norvik", "founded": 1993}], [proposal])
+
+    db.apply_typedefs(TYPES.replace("min: 1500", "min: 1000"))
+    assert "problems" not in mutate(db, "acceptProposal", id=proposal["id"])
+    wait_for_nodes(db)
+    assert list_nodes(db) == [{"name": "Norvik", "founded": 1404}]
+
+
+def test_word_of_another_type_and_detail_outside_its_range_wait_in_review(untyped):
+    db = untyped
+    db.apply_typedefs(TYPES.replace("percent: Float", "percent: Float @range(max: 100)"))
+    put(db, "notes", "Norvik was founded in spring. Norvik belongs to Halden by 140 percent.")
+    assert list_relations(db) == ["Halden OWNS Norvik"]
+
+    proposals = list_proposals(db)
+    codes = [mutate(db, "acceptProposal", id=each["id"])["problems"][0]["code"] for each in proposals]
+    assert codes == ["TYPE_VIOLATION"] * 2
+
+
 def test_loaded_values_win_and_a_text_that_disagrees_is_in_review(db):
     run(db, "CREATE (:Company {name: 'Norvik', founded: 1990})-[:BASED_IN]->(:Place {name: 'Oslo'})")
     put(db, "a", "Norvik was founded in 1993. It is based in Tartu.")

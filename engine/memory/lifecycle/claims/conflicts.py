@@ -17,6 +17,7 @@ DOUBTS: Mapping[str, str] = {
     "name": "the text doesn't have that name",
     "ambiguous": "the name may mean an existing node, and this would create another",
     "taken": "another node has that name, which is unique, so rename that one first",
+    "misfit": "the field doesn't allow that value, so change the type first, or correct the node",
 }
 
 

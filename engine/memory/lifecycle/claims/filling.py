@@ -19,6 +19,7 @@ from engine.memory.lifecycle.claims.named_nodes import exists, load_names
 from engine.memory.lifecycle.claims.node_relations import RelationPlanner, Side
 from engine.memory.lifecycle.claims.node_values import NodePlanner, plan_new_node
 from engine.memory.reads.stored_claims import StoredClaims
+from engine.model.claim_values import fits
 from engine.model.claims import OBJECT, SUBJECT, Claim, gives_name, has_property, is_member, read_audience, sort_claims
 from engine.model.commands import Command, Curate, Relate, RetireItem, RetireRelation
 from engine.runtime.refusals import RefusedError, describe_for_log
@@ -200,8 +201,7 @@ def _is_allowed(type_: ExtractedType, claim: Claim) -> bool:
     field = next((field for field in fields if field.name == statement.property), None)
     if field is None or field.value.is_list != is_member(statement):
         return False
-    value = [statement.value] if field.value.is_list else statement.value
-    return statement.value is None or (field.value.accepts(value) and field.range.accepts(value))
+    return statement.value is None or fits(field, statement.value)
 
 
 def _find_object(resolver: Resolver, claim: Claim) -> int | None:

@@ -13,10 +13,11 @@ from engine.memory.llm.claims.passages import Passage, Sentence
 from engine.memory.llm.claims.prompt import ClaimsReply, DateReply, GoneReply, KnownNode, ThingReply, ValueReply
 from engine.memory.llm.claims.things import NamedThing, ThingReader, is_same_value, is_valid_name, names
 from engine.memory.llm.findings import Source
-from engine.model.claim_values import parse_value
+from engine.model.claim_values import MAX_VALUE_CHARACTERS, fits, parse_scalar, parse_value
 from engine.model.claims import Doubt, Statement, Thing
 from engine.model.documents import is_section
 from engine.model.local_time import local_time
+from engine.text.corrections import has_phrase
 from engine.text.names.identity import create_identity_key, has_name
 from memql.catalog.extraction_rules import ExtractedProperty, ExtractedRelation, ExtractedType
 from memql.types.values import Value
@@ -60,6 +61,7 @@ class _Support(NamedTuple):
 
 
 _NO_SUPPORT, _UNCONFIRMED = _Support(), _Support(doubt="value")
+_MISFIT = _Support(doubt="misfit")
 
 
 class ReplyReader:
@@ -226,6 +228,9 @@ class ReplyReader:
         statement = Statement("member" if field.value.is_list else "value", named.thing, field.name, negated=reply.ends)
         if reply.ends and not text:
             return self._claim(statement, sentence, [named])
+        if not reply.ends and (misfit := _find_misfit(field, text, sentence)) is not None:
+            return self._claim(replace(statement, value=misfit), sentence, [named], _MISFIT)
+
         value = _convert(field, text)
         support = self._find_support(field, value, sentence, named.known, is_end=reply.ends)
         return self._claim(replace(statement, value=value), sentence, [named], support)
@@ -268,7 +273,8 @@ class ReplyReader:
         claims = self._claim(replace(statement, details=_format_details(confirmed)), sentence, [named, other])
         if told != confirmed:  # The relation holds without its doubtful details.
             doubtful = replace(statement, details=_format_details(told))
-            claims += self._claim(doubtful, sentence, [named, other], _UNCONFIRMED)
+            has_misfit = any(it.name in told and parse_value(it, told[it.name]) is None for it in field.properties)
+            claims += self._claim(doubtful, sentence, [named, other], _MISFIT if has_misfit else _UNCONFIRMED)
         return claims
 
     def _read_details(
@@ -283,7 +289,9 @@ class ReplyReader:
             try:
                 if (field := fields.get(detail.field)) is None:
                     raise _RejectedError("invalid", f"a detail is for no field of `{relation.field}`")
-                if is_confirmed(field, _convert(field, text), _read_words(sentence), local_time(sentence.parent.event)):
+                moment = local_time(sentence.parent.event)
+                is_misfit = _find_misfit(field, text, sentence) is not None
+                if not is_misfit and is_confirmed(field, _convert(field, text), _read_words(sentence), moment):
                     confirmed[field.name] = text
                 told[field.name] = text
             except _RejectedError as error:  # The relation holds without it.
@@ -328,6 +336,16 @@ def _read_keys(type_: ExtractedType, values: Sequence[ValueReply]) -> dict[str, 
 
 def _has_value(stored: Value, value: Value) -> bool:
     return any(is_same_value(member, value) for member in (stored if isinstance(stored, list) else [stored]))
+
+
+def _find_misfit(field: ExtractedProperty, text: str, sentence: Sentence) -> Value:
+    """Return a value that its field doesn't allow, but that a person should see, or else None. A word of the wrong type
+    counts only if the sentence has it: models write "unknown" and the like for what a text leaves open."""
+    if isinstance(value := parse_scalar(field, text), int | float):
+        return None if fits(field, value) else value
+    if parse_value(field, text) is None and 0 < len(text) <= MAX_VALUE_CHARACTERS and has_phrase(sentence.text, text):
+        return text
+    return None
 
 
 def _convert(field: ExtractedProperty, text: str) -> Value:
