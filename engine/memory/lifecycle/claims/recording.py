@@ -7,15 +7,15 @@ import numpy as np
 
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import StepContext
+from engine.memory.lifecycle.claims.erased_claims import remove_erased_claims
 from engine.memory.lifecycle.proposals.proposal_writer import write_once
 from engine.memory.llm.claims.reply_reader import FoundClaim
 from engine.memory.reads.overrides import is_forgotten
 from engine.memory.reads.stored_claims import list_own_claims
-from engine.model.claims import Claim, Statement, read_claim, sort_claims
+from engine.model.claims import Claim, Statement, read_claim, sort_claims, summarize_statement
 from engine.model.commands import MODEL_READING_REASON, REREAD_STATEMENT, AddItem, Command, Curate, RetireItem
 from engine.model.documents import is_section
 from engine.model.state import ItemState
-from engine.text.names.identity import create_identity_key
 from memql.catalog.kinds import CLAIM_KIND, CLAIMS_STATE
 from memql.types.values import Value, instant
 
@@ -25,8 +25,10 @@ CLAIMS_STATEMENT = "recordClaims"
 def record_claims(
     context: StepContext, event: ItemState, found: Sequence[FoundClaim], date: datetime | None, *, is_complete: bool
 ) -> int:
-    """Make these the claims of an event, and return how many are new. Those that a person has forgotten stay away."""
+    """Make these the claims of an event, and return how many are new. Those that a person has forgotten or erased stay
+    away."""
     with context.read_view() as view:
+        found = remove_erased_claims(view, event, found)
         stored = [read_claim(item) for item in list_own_claims(view, event.root) if not item.erased]
         forgotten = {_identify(claim) for claim in stored if claim.item.retired and is_forgotten(view, claim.item)}
         earlier = [*(_list_replaced_claims(view, event) if found else ()), *stored]
@@ -37,9 +39,9 @@ def record_claims(
     kept = [claim for claim in current if _is_up_to_date(claim, wanted.get(_identify(claim)), date)]
     settled = forgotten | set(map(_identify, kept))
 
-    predecessors = {_summarize(claim.statement): claim for claim in sort_claims(earlier)}
+    predecessors = {summarize_statement(claim.statement): claim for claim in sort_claims(earlier)}
     additions = [
-        _create_claim(event, claim, date, predecessors.get(_summarize(claim.statement)))
+        _create_claim(event, claim, date, predecessors.get(summarize_statement(claim.statement)))
         for key, claim in wanted.items()
         if key not in settled
     ]
@@ -67,14 +69,6 @@ def _identify(claim: Claim) -> tuple[Statement, str]:
 def _is_up_to_date(claim: Claim, found: FoundClaim | None, date: datetime | None) -> bool:
     is_confirmed_now = found is not None and claim.is_pending and not found.doubt
     return found is not None and claim.item.properties.get("dated") == date and not is_confirmed_now
-
-
-def _summarize(statement: Statement) -> tuple[object, ...]:
-    """Return what a statement keeps when a typo is corrected in its sentence, or the model knows its nodes better."""
-    subject = statement.subject
-    identity = create_identity_key(subject.name) or subject.node
-    value = statement.value.casefold() if isinstance(statement.value, str) else repr(statement.value)
-    return statement.category, subject.label, identity, statement.property, value, statement.details, statement.negated
 
 
 def _list_replaced_claims(view: ReadView, event: ItemState) -> list[Claim]:
