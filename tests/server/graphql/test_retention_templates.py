@@ -54,6 +54,12 @@ async def test_each_ready_rule_forgets_what_its_preview_shows(open_server: Calla
         assert (await preview(caller, template="old"))["items"] == [cited]
 
 
+async def test_old_spares_a_pinned_memory(caller: Caller) -> None:
+    pinned, other = await remember(caller, "Ada is allergic to nuts", "Ada likes tea", validFrom=LONG_AGO)
+    await caller.do("correctItem", id=pinned, set={"pinned": True})
+    assert (await preview(caller, template="old"))["items"] == [other]
+
+
 async def test_preview_counts_beyond_one_record_and_only_for_the_owner(open_server: Callable[..., Any]) -> None:
     async with open_server(limits={"retention_items": 2}) as caller:
         await remember(caller, "a", "b", "c", validFrom=LONG_AGO)

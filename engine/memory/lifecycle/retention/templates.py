@@ -64,7 +64,7 @@ _CHANGES_NOTHING = (
     f"WHERE t.method = '{METHOD}' AND r.essential IS NULL AND (NOT t:Insight OR t.category = 'amount') }}}}"
 )
 """Leaves out the later sources of a task, goal or amount: without "crate bought" or "sorry, £14", the first message
-would hold again. A rule by age alone needs no such condition, since it forgets the first message first."""
+would hold again."""
 _IS_UNNEEDED = (
     f"{_CHANGES_NOTHING} AND NOT coalesce(m.pinned = true, false) "
     "AND NOT EXISTS {{ (m)-[:DERIVED_FROM]->(:Event)<-[:DERIVED_FROM]-(f:Fact) WHERE f.pinned = true }} "
@@ -84,9 +84,9 @@ TEMPLATES = (
     RetentionTemplate(
         "old",
         "Old memories",
-        "Forget memories above an age, however important or used they are.",
+        "Forget memories above an age, however important or used they are. Pinned ones and running reminders stay.",
         (_days(_AGE, 365),),
-        f"m.valid_from < {_CUTOFF}",
+        f"m.valid_from < {_CUTOFF} AND {_IS_UNNEEDED}",
     ),
     RetentionTemplate(
         "unimportant",
