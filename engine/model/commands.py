@@ -1,7 +1,7 @@
 """Commands that a tenant accepts. They only carry data; `engine.database.write.decide` converts them to events."""
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from typing import Annotated, Any, ClassVar, Literal, Self
 
@@ -590,5 +590,7 @@ class CommandRequest:
     """What the client's request may still write. The server's own commands have none."""
     removals: Sequence[SentenceRemoval] = ()
     """The sentences that tell what the command forgets or erases."""
+    echoes: Mapping[int, int] = field(default_factory=dict)
+    """The roots of the messages that repeat what the command erases, each with the root of what it repeats."""
     withheld: Sequence[int] = ()
     """The roots of the items that are withheld from prompts for repeating what the command erases."""

@@ -112,10 +112,20 @@ class ItemErased:
     positions: tuple[int, ...]
 
 
+type ValuePlace = tuple[str, int, int]
+"""Where a version has a value: the name of a property, and for one member of a list its length and the member's index,
+else two zeros. Lists only get shorter by erasures, so the length tells whether the member was removed already."""
+REASON_PLACE: ValuePlace = ("", 0, 0)
+"""Stands for the reason of a version."""
+
+
 @dataclass(slots=True)
 class VersionsErased:
     """The content of some versions of an item was removed, also from the frames of the records at `positions`.
-    `versions` has their dense ids; the item itself stays."""
+    `versions` has their dense ids; the item itself stays.
+
+    With `values`, the versions were **reduced**: they have lost only these and their vectors.
+    """
 
     tag: ClassVar[str] = "erased_versions"
 
@@ -123,6 +133,7 @@ class VersionsErased:
     root: int
     versions: tuple[int, ...]
     positions: tuple[int, ...]
+    values: tuple[ValuePlace, ...] = ()
 
 
 @dataclass(slots=True)

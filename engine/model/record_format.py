@@ -4,6 +4,9 @@ A record consists of a header and one frame for each event. The header holds the
 ids, kinds, times, and a salted digest of each frame. A frame holds the content that users wrote. The content of a
 single event can therefore be erased permanently, together with its salt, while the hash chain of the headers still
 proves that nothing else was changed. A run of relations has one structure, and frames only if it has content.
+
+A frame that has lost single values is **reduced**. It no longer matches its digest, and has a checksum in place of its
+salt, without which nobody can test a guess of the values against that digest.
 """
 
 import hashlib
@@ -40,13 +43,16 @@ from memql.catalog.type_constraints import TypeConstraints
 from memql.errors import Problem
 from memql.types.values import FOREVER, Value, properties_from_json, properties_to_json
 
-RECORD_VERSION = 10
+RECORD_VERSION = 11
 """Version 2 added the events `VersionsErased` and `RelationsErased`; version 3 added `RecordUndone`, and vectors of
 passages; version 4 added `VectorRecorded`; version 5 added `IndexDeclared`, `IndexDropped`, `TenantConfigured` and
 plain nodes; version 6 added the labels of `TenantConfigured`; version 7 added `TypesDeclared`; version 8 added
 `TenantPartitioned`, `RecordCopied` and `DependentsFollowed`; version 9 added runs of relations, access rules,
 `MembersChanged` and the items of teams; version 10 added the time and the seed of `StatementExecuted`, the rules
-that tie a record to its caller, and the calls of tools, with the settings and the mark by which they are read."""
+that tie a record to its caller, and the calls of tools, with the settings and the mark by which they are read;
+version 11 added the `values` of `VersionsErased`."""
+COMMON_RECORD_VERSION = 10
+"""That of all records which need no later one, so that a cluster can write them while it is being upgraded."""
 MARK = "reads_calls"
 """The key in the header of a journal's first record. Without it, the journal began with `readCalls: false`, and has
 to be migrated."""
@@ -109,6 +115,11 @@ class Record:
     def erases_content(self) -> bool:
         """Whether the record removed content of earlier records."""
         return not _ERASURES.isdisjoint(map(type, self.other_events))
+
+    @property
+    def reduces_versions(self) -> bool:
+        """Whether the record removed single values of earlier records."""
+        return any(isinstance(event, VersionsErased) and event.values for event in self.other_events)
 
     @property
     def is_copy(self) -> bool:
@@ -185,6 +196,8 @@ def _encode_structure(event: Event | RelationRun) -> dict[str, Any]:
         }
         if isinstance(event, TenantConfigured):
             return {name: value for name, value in fields.items() if value != _ADDED_SETTINGS.get(name)}
+        if isinstance(event, VersionsErased) and not event.values:
+            del fields["values"]
         return fields
     # Nearly every event is the first version of an item: values that all first versions share are left out.
     fields = {
@@ -248,6 +261,11 @@ def _prefix_length(content: dict[str, Any]) -> bytes:
     return len(text).to_bytes(4, "little") + text
 
 
+def encode_vectorless_content(content: dict[str, Any]) -> bytes:
+    """Return the bytes of a frame that has this JSON, and no vector."""
+    return _prefix_length({name: value for name, value in content.items() if name not in ("model", "passages")})
+
+
 def may_have_vectors(frames: bytes) -> bool:
     return b'"model":' in frames
 
@@ -297,6 +315,8 @@ def _decode_event(structure: dict[str, Any], content: bytes | None) -> Event:
     if event_type is StateFolded:
         for name in ("set", "add"):
             structure[name] = {key: tuple(map(tuple, pairs)) for key, pairs in structure[name].items()}
+    elif event_type is VersionsErased:
+        structure["values"] = tuple(map(tuple, structure.get("values", ())))
     elif event_type is RelationRecorded:
         structure["properties"] = properties_from_json(structure.get("properties", {}))
     elif "properties" in structure:
@@ -336,7 +356,24 @@ def digest(salt: bytes, content: bytes) -> bytes:
     return hashlib.sha256(salt + content).digest()
 
 
-def _frame_digests(header: dict[str, Any]) -> list[bytes]:
+def checksum_reduced_frame(original_digest: bytes, content: bytes) -> bytes:
+    """Return what a reduced frame has in place of its salt."""
+    return digest(original_digest, content)[:SALT_BYTES]
+
+
+def is_frame_intact(expected_digest: bytes, salt: bytes, content: bytes) -> bool:
+    """Return whether a frame is as it was written, or as an erasure has reduced it."""
+    return digest(salt, content) == expected_digest or salt == checksum_reduced_frame(expected_digest, content)
+
+
+def has_reduced_frames(stored_record: StoredRecord) -> bool:
+    """Return whether a frame of an intact record has lost single values."""
+    digests = list_frame_digests(orjson.loads(stored_record.header))
+    frames = zip(digests, split_frames(stored_record.frames), strict=True)
+    return any(content is not None and digest(salt, content) != expected for expected, (salt, content) in frames)
+
+
+def list_frame_digests(header: dict[str, Any]) -> list[bytes]:
     """Return the digest of each frame, in the order of the header."""
     digests = bytes.fromhex(header["digests"])
     return [digests[start : start + 32] for start in range(0, len(digests), 32)]
@@ -371,7 +408,7 @@ def encode_record(
     salts. `is_marked` is false for a journal that is written anew from one without the `MARK`."""
     frames, digests = _encode_frames(_list_framed_events(record), entropy)
     fields = {
-        "v": RECORD_VERSION,
+        "v": RECORD_VERSION if record.reduces_versions else COMMON_RECORD_VERSION,
         "position": record.position,
         "at": record.recorded_at,
         "actor": record.actor,
@@ -460,9 +497,9 @@ def mark_missing_content(stored_record: StoredRecord, drop_damaged: bool = False
     frames: list[bytes] = []
     is_incomplete = False
     try:
-        digests = _frame_digests(orjson.loads(stored_record.header))
+        digests = list_frame_digests(orjson.loads(stored_record.header))
         for expected_digest, (salt, content) in zip(digests, split_frames(stored_record.frames), strict=True):
-            is_damaged = drop_damaged and content is not None and digest(salt, content) != expected_digest
+            is_damaged = drop_damaged and content is not None and not is_frame_intact(expected_digest, salt, content)
             if content is None or is_damaged:
                 is_incomplete = True
                 frames.append(struct.pack("<I", ERASED_LENGTH))
@@ -471,7 +508,7 @@ def mark_missing_content(stored_record: StoredRecord, drop_damaged: bool = False
     except ValueError, struct.error:
         if not drop_damaged:
             return None
-        frame_count = len(_frame_digests(orjson.loads(stored_record.header)))
+        frame_count = len(list_frame_digests(orjson.loads(stored_record.header)))
         return replace(stored_record, frames=struct.pack("<I", ERASED_LENGTH) * frame_count)
     return replace(stored_record, frames=b"".join(frames)) if is_incomplete else None
 
@@ -503,8 +540,8 @@ def decode_record(
             header = upgrades[version](header)
         contents: list[bytes | None] = []
         frames = split_frames(stored_record.frames)
-        for expected_digest, (salt, content) in zip(_frame_digests(header), frames, strict=True):
-            if content is not None and digest(salt, content) != expected_digest:
+        for expected_digest, (salt, content) in zip(list_frame_digests(header), frames, strict=True):
+            if content is not None and not is_frame_intact(expected_digest, salt, content):
                 return RecordDamage(
                     stored_record.position, f"the content of event {len(contents) + 1} does not match its digest"
                 )

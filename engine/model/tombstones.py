@@ -25,6 +25,8 @@ erased. The content that told this is gone, and a repeated request has to name t
 EARLIER_LIFE_STATE = "tombstone_3_earlier_life"
 """For an item that was erased because a selected one had its key, the digest of that one's ID. The key is gone, and a
 repeated request has to name what is left of both."""
+ECHO_STATE = "tombstone_4_echo"
+"""For a remaining message that repeats an erased item, the digest of that one's ID."""
 _DIGEST_BYTES = 5
 
 

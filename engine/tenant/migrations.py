@@ -1,11 +1,11 @@
-"""Repair once what a journal without the mark in its first record may hold.
+"""Repair once what a journal without the mark in its first record may hold, and in any the rules of the template `old`.
 
 A migration changes only what is still in its earlier form, so one that was interrupted can be repeated. Its last
 record has an idempotency key, which says that it is done. Backups and exports keep it.
 """
 
 import re
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator, Sequence
 from itertools import batched
 
 import numpy as np
@@ -60,17 +60,32 @@ def migrate(tenant: TenantInterface) -> None:
     next opened."""
     try:
         with tenant.read_view(WORKER, ANY_TIME) as view:
-            revisions = [*_renew_rules(view), *_complete_memories(view)]
-
-        for batch in batched(revisions, _BATCH_SIZE, strict=False):
-            for result in tenant.write_batch([(revision, None) for revision in batch], WORKER):
-                unwrap(result)
-
+            revisions = [*_revise_rules(view, _RULE_CONDITIONS, _RULE_ENDINGS), *_complete_memories(view)]
+        _write(tenant, revisions)
         unwrap(tenant.write_sync(MigrateJournal(), WORKER, _create_key(tenant)))
     except RefusedError as error:
         log.error("journal not migrated", tenant=tenant.name, problem=describe_for_log(error.refusal))
     else:
         log.info("journal migrated", tenant=tenant.name, revised_items=len(revisions))
+
+
+def renew_old_rules(tenant: TenantInterface) -> None:
+    """Let the rules that 0.8.0 has made from the template `old` spare pins. No mark tells its journals from later ones,
+    but nobody writes the ending of that query by hand."""
+    if RULE_KIND not in tenant.columns.codes:
+        return
+    try:
+        with tenant.read_view(WORKER, ANY_TIME) as view:
+            revisions = list(_revise_rules(view, ["old"], [_SPARES_DOCUMENTS]))
+        _write(tenant, revisions)
+    except RefusedError as error:
+        log.error("retention rules not renewed", tenant=tenant.name, problem=describe_for_log(error.refusal))
+
+
+def _write(tenant: TenantInterface, revisions: Sequence[ReviseItem]) -> None:
+    for batch in batched(revisions, _BATCH_SIZE, strict=False):
+        for result in tenant.write_batch([(revision, None) for revision in batch], WORKER):
+            unwrap(result)
 
 
 def _create_key(tenant: TenantInterface) -> str:
@@ -85,24 +100,25 @@ def _list_own_versions(view: ReadView, kind: str, end: int | None = None) -> lis
     return own_versions
 
 
-def _renew_rules(view: ReadView) -> Iterator[ReviseItem]:
-    """Give each ready retention rule the present query of its template, with its own parameters."""
+def _revise_rules(view: ReadView, templates: Collection[str], endings: Sequence[str]) -> Iterator[ReviseItem]:
+    """Give the rules of these templates, with one of these endings, the present query with their own parameters. If one
+    had that query before, a person has changed it on purpose."""
     for rule in view.items(_list_own_versions(view, RULE_KIND)):
         stored_query = str(rule.properties.get("query", ""))
-        query = _renew_query(stored_query)
-        if query != stored_query:
+        query = _renew_query(stored_query, templates, endings)
+        if all(version.properties.get("query") != query for version in view.index.read_versions(rule.root)):
             reason = "the ready rule now spares documents, pinned items and reminders, as new ones do"
             yield ReviseItem(id=rule.id, set={"query": query}, reason=reason)
 
 
-def _renew_query(query: str) -> str:
-    endings = "|".join(map(re.escape, _RULE_ENDINGS))
-    for name, condition in _RULE_CONDITIONS.items():
-        pattern = re.escape(f"MATCH (m:Memory) WHERE {condition}")
+def _renew_query(query: str, templates: Collection[str], endings: Sequence[str]) -> str:
+    ending = "|".join(map(re.escape, endings))
+    for name in templates:
+        pattern = re.escape(f"MATCH (m:Memory) WHERE {_RULE_CONDITIONS[name]}")
         pattern = pattern.replace("DAYS", r"(?P<days>\d+(?:\.\d+)?)")
         pattern = pattern.replace("THRESHOLD", r"(?P<threshold>\d+(?:\.\d+)?)")
 
-        if match := re.fullmatch(f"{pattern}(?:{endings}) RETURN m", query):
+        if match := re.fullmatch(f"{pattern}(?:{ending}) RETURN m", query):
             values = {parameter: float(text) for parameter, text in match.groupdict().items()}
             try:
                 return find_template(name).create_query(values)

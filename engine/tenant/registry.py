@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
-from engine.database.backup.erasures import find_erased_items, find_erased_members, remove_members
+from engine.database.backup.erasures import find_erased_members, find_erasures, remove_members
 from engine.database.backup.workspace import RestoreWorkspace, clean_up_restores, place_journal
 from engine.database.journal.commit_witness import read_witness
 from engine.database.journal.journal import JOURNAL_READ_ERRORS
@@ -378,7 +378,7 @@ class TenantRegistry:
 
     def _repeat_erasures(self, draft: Path, journals: Collection[Path], actor: str) -> None:
         remove_members(draft, find_erased_members(journals), self._environment, actor)
-        update_draft(draft, [id_ for each in journals for id_ in find_erased_items(each)], self._environment, actor)
+        update_draft(draft, find_erasures(journals), self._environment, actor)
 
     def retire_partition(self, journal: str) -> Refusal | None:
         """Close a partition of a tenant that is being replaced, and take it out of service."""

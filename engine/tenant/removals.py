@@ -1,12 +1,15 @@
 """Complete the requests that forget or erase something by hand with what else tells it.
 
-These are the sentences that state it, and for an erasure the items that are withheld for repeating its words:
-afterwards, nothing could tell them.
+These are the sentences that state or repeat it, and for an erasure the messages that have these echoes, and the items
+that are withheld for repeating its words: afterwards, nothing could tell them.
 """
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+import numpy as np
+
+from engine.database.projections.columns.version_columns import Columns
 from engine.database.read.read_options import ANY_TIME
 from engine.database.read.read_view import ReadView
 from engine.database.tenant_interface import TenantInterface
@@ -24,6 +27,7 @@ from engine.model.commands import (
     RetireItem,
     SentenceRemoval,
 )
+from engine.model.documents import is_section
 from engine.model.key_scopes import item_scope
 from engine.model.principal import CONSOLIDATION_ID, RETENTION_ID, Principal
 from engine.model.state import ItemState
@@ -35,22 +39,66 @@ from memql.types.values import to_json
 
 def may_remove_sentences(request: CommandRequest) -> bool:
     """Return whether `add_removals` may find any. What the server forgets, as by a retention rule, takes none along."""
-    return request.principal.id not in (CONSOLIDATION_ID, RETENTION_ID) and any(
-        isinstance(step, AcceptProposal) or _takes_sentences(step) for step in _list_steps(request.command)
-    )
+    command = request.command
+    if request.principal.id in (CONSOLIDATION_ID, RETENTION_ID):
+        return False
+    if isinstance(command, EraseItem):
+        return bool(command.author or command.id or command.ids)
+    return any(isinstance(step, AcceptProposal) or _takes_sentences(step) for step in _list_steps(command))
 
 
 def add_removals(view: ReadView, requests: Sequence[CommandRequest]) -> Iterator[CommandRequest]:
-    """Yield the requests of the view's principal with their `removals`. They will be decided in this order."""
+    """Yield the requests of the view's principal with their `removals` and `echoes`. They will be decided in this
+    order."""
     finder, texts = ItemSentences(view), dict[str, str]()
     for request in requests:
+        forgotten = _find_forgotten(view, request.command)
+        found = [each for item, command in forgotten for each in _find_sentences(finder, item, command)]
+        echoes: dict[int, int] = {}
+        for event, item, own_sentences in _find_echoes(view, finder, request.command):
+            echoes.setdefault(event.root, item.root)
+            found += own_sentences
+
         sentences: dict[str, list[str]] = {}
-        for item, command in _find_forgotten(view, request.command):
-            for memory, own in _find_sentences(finder, item, command):
-                texts.setdefault(memory.id, str(memory.properties["text"]))
-                sentences.setdefault(memory.id, []).extend(own)
+        for memory, own in found:
+            texts.setdefault(memory.id, str(memory.properties["text"]))
+            sentences.setdefault(memory.id, []).extend(own)
         texts |= {id_: remove_sentences(texts[id_], own) for id_, own in sentences.items()}
-        yield replace(request, removals=[_create_removal(view, id_, own, texts[id_]) for id_, own in sentences.items()])
+        removals = [_create_removal(view, id_, own, texts[id_]) for id_, own in sentences.items()]
+        yield replace(request, removals=removals, echoes=echoes)
+
+
+def find_echoes(view: ReadView, command: EraseItem) -> dict[int, int]:
+    """Return the `echoes` that the request of a command would have."""
+    found = list(_find_echoes(view, ItemSentences(view), command))
+    return {event.root: item.root for event, item, _ in reversed(found)}
+
+
+def list_unread_owners(columns: Columns, requests: Sequence[CommandRequest]) -> frozenset[str]:
+    """Return the owners of the echoes that consolidation has yet to read. Their memories would quote them."""
+    progress = columns.state.get("consolidated", {})
+    roots = (root for request in requests for root in request.echoes)
+    unread = (root for root in roots if root > progress.get(int(columns.column("stream")[root]), 0))
+    return frozenset(columns.get_name(int(columns.column("owner")[root])) for root in unread)
+
+
+def _find_echoes(
+    view: ReadView, finder: ItemSentences, command: Command
+) -> Iterator[tuple[ItemState, ItemState, list[tuple[ItemState, list[str]]]]]:
+    """Yield the messages that repeat what a command erases, each with that item and the sentences that it loses."""
+    if not isinstance(command, EraseItem):
+        return
+    roots = [view.root_of(id_) for id_ in (command.id, *command.ids) if id_]
+    if command.author:
+        columns = view.scope.columns
+        versions = columns.find_versions("author", command.author, view.scope.count)
+        roots = np.unique(columns.column("root")[versions[columns.are_of_kinds(versions, ["Event"])]]).tolist()
+
+    principal = view.scope.principal
+    items = [it for it in view.last_known_items(roots) if not it.erased and principal.can_erase(it.owner, it.domain)]
+    ids = {item.id for item in items}
+    for item in (item for item in items[: view.limits.erased_items] if not is_section(item)):
+        yield from ((event, item, sentences) for event, sentences in finder.find_repeating_events(item, ids))
 
 
 def _find_sentences(

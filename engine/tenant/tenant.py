@@ -54,6 +54,7 @@ from engine.database.write.copies.decision import COPY_OUT_OF_ORDER
 from engine.database.write.decide.decision import Decision
 from engine.database.write.erasure.plan import ErasurePlan, HomeErasure
 from engine.database.write.erasure.planner import plan_erasure, plan_with_consequences
+from engine.database.write.erasure.repetitions import find_marked_echoes
 from engine.database.write.erasure.stored_items import StoredItems
 from engine.database.write.prepared_decision import PreparedDecision
 from engine.environment import Environment
@@ -68,6 +69,7 @@ from engine.model.commands import Command, CommandRequest, EraseItem
 from engine.model.home_records import COPIER, CopyRecord
 from engine.model.principal import Principal
 from engine.model.record_format import Receipt, Record, decode_record
+from engine.model.retained_items import Retention
 from engine.model.state import ItemState, RelationState
 from engine.model.write_budget import WriteBudget
 from engine.runtime import tracing
@@ -78,9 +80,15 @@ from engine.runtime.key_locks import KeyLocks
 from engine.runtime.priorities import current_turn
 from engine.runtime.refusals import RefusedError, unwrap
 from engine.runtime.worker import WorkerStatus
-from engine.tenant.migrations import migrate, needs_migration
+from engine.tenant.migrations import migrate, needs_migration, renew_old_rules
 from engine.tenant.readiness import Readiness
-from engine.tenant.removals import add_removals, add_withheld_echoes, may_remove_sentences
+from engine.tenant.removals import (
+    add_removals,
+    add_withheld_echoes,
+    find_echoes,
+    list_unread_owners,
+    may_remove_sentences,
+)
 from engine.tenant.sqlite_purger import SqlitePurger
 from engine.tenant.tenant_source import OpenedLog
 from engine.text.labels.classifier import is_known_word
@@ -149,7 +157,7 @@ class Tenant:
         self._shape_file = ShapeFile(directory, journal, self.columns, self.adjacency, self._plain_names)
         self.checkpoint_writer = CheckpointWriter(directory, journal, opened_columns, self.committer.paused)
         self._sqlite_purger = SqlitePurger(self.committer, self.analysis_file, environment)
-        self.stores = Stores.open(directory, journal.uid.hex(), environment, self._ids)
+        self.stores = Stores.open(directory, journal.uid.hex(), environment, self._ids, self._read_versions)
         self.property_text_index = PropertyTextIndex(self.limits)
         self.graph_layouts = LayoutCache(self.limits.graph_layouts)
         self.slow_queries = SlowQueryLog(self.limits, self.clock)
@@ -226,6 +234,7 @@ class Tenant:
             self._mark_for_purge()
             self._sqlite_purger.note_erasure()
             migrate(self)
+        renew_old_rules(self)
         self._lifecycle.resume()
 
     def _on_commit(self, records: Sequence[Record]) -> None:
@@ -268,6 +277,10 @@ class Tenant:
         with self.journal.read_connection() as db:
             ids = ItemIndex(db, self._names).item_ids(roots)
         return [ids[root] for root in roots]
+
+    def _read_versions(self, dense_ids: Sequence[int]) -> list[ItemState]:
+        with self.journal.read_connection() as db:
+            return list(ItemIndex(db, self._names).items(dense_ids).values())
 
     @property
     def position(self) -> int:
@@ -317,7 +330,17 @@ class Tenant:
         """Return the requests of one principal with the sentences that tell what they forget."""
         if not any(map(may_remove_sentences, requests)):
             return requests
-        return self.read_sync(lambda view: list(add_removals(view, requests)), requests[0].principal, ANY_TIME)
+
+        def complete(options: ReadOptions) -> list[CommandRequest] | Refusal:
+            return self.read_sync(lambda view: list(add_removals(view, requests)), requests[0].principal, options)
+
+        completed = complete(ANY_TIME)
+        if isinstance(completed, Refusal) or not (owners := list_unread_owners(self.columns, completed)):
+            return completed
+        if self._lifecycle.consolidation is None or self.committer.is_reserved_by_caller:
+            return completed
+        # A reply can lose its sentences only when it has a memory.
+        return complete(replace(ANY_TIME, at_least=self.position, wait_for_memories=True, awaited_owners=owners))
 
     def _mask(self, command: Command) -> Command:
         return mask_command(command) if self._masks_secrets else command
@@ -355,11 +378,25 @@ class Tenant:
 
     def plan_remainder(self, command: EraseItem, principal: Principal, receipt: Receipt) -> ErasurePlan:
         """Return what a command that was just written has yet to erase, and what it has left."""
-        return self._plan(lambda data: plan_erasure(data, command, self.resolve(principal), left=receipt.retained))
 
-    def plan_partition_erasure(self, command: EraseItem | None, principal: Principal, home: HomeErasure) -> ErasurePlan:
-        """Return what a partition would erase by a command, and because of an erasure at home."""
-        return self._plan(lambda data: plan_with_consequences(data, command, self.resolve(principal), home))
+        def plan(data: StoredItems) -> ErasurePlan:
+            # The name of an erased author selects nothing any more, but a repeated request has the IDs.
+            left = receipt.retained or find_marked_echoes(data, data.index.item_roots(receipt.ids).values())
+            return plan_erasure(data, command, self.resolve(principal), left=left)
+
+        return self._plan(plan)
+
+    def preview_erasure(self, command: EraseItem | None, principal: Principal, home: HomeErasure | None) -> ErasurePlan:
+        """Return what a command would erase and leave, with its echoes, which `plan_erasure` doesn't look for. In a
+        partition, that includes what follows from an erasure at `home`."""
+        with self.read_view(principal, ANY_TIME) as view:
+            echoes = find_echoes(view, command) if command else {}
+
+        left = {root: Retention("source", origin) for root, origin in echoes.items()}
+        if home:
+            return self._plan(lambda data: plan_with_consequences(data, command, self.resolve(principal), home, left))
+        assert command, "only a partition has no command"
+        return self._plan(lambda data: plan_erasure(data, command, self.resolve(principal), left=left))
 
     def _plan(self, plan: Callable[[StoredItems], ErasurePlan], erased: Set[int] = frozenset()) -> ErasurePlan:
         try:

@@ -33,6 +33,7 @@ class ErasureClaims:
     ids: Sequence[str]
     complete: bool
     retained_items: int
+    retained_ids: Sequence[str]
     purged: bool
     unpurged_places: Sequence[str] | None
 

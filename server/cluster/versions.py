@@ -28,6 +28,7 @@ class Formats:
 
 CLUSTER_VERSIONS: Mapping[int, Formats] = {
     4: Formats(records=10, calls=1, webhooks=2),
+    5: Formats(records=11, calls=1, webhooks=2),
 }
 """The versions with which this release can run. docs/internals/cluster.md says how to add one.
 

@@ -4,10 +4,12 @@ import pytest
 
 from tests.harness.clients.chats import accept_erasures, list_memories, read_as_model, tell, to_messages
 from tests.harness.clients.operations import mutate
+from tests.harness.erasure_reports import erase_and_compare
 
 pytestmark = pytest.mark.slow
 
 DEBT = "I owe 8k to Barclays on a credit card.", "A Barclays debt of 8k is costly."
+ILLNESS = "I have type 2 diabetes.", "With your type 2 diabetes, avoid sweet drinks."
 PLEA = "Please forget that, I don't want it saved.", "I won't mention the card again."
 BEFORE, AFTER = ("I play the oboe.", "A fine instrument."), ("I spent £5 on coffee.", "It is logged.")
 CALL = {"id": "c1", "type": "function", "function": {"name": "plan", "arguments": '{"bank": "Barclays"}'}}
@@ -66,6 +68,47 @@ def test_edit_of_an_erased_message_is_only_in_the_transcript(ann):
     ann.erase(ann.add({"role": "user", "content": DEBT[0], "id": "m1"}).ids)
     assert ann.add({"role": "user", "content": DEBT[0].replace("8k", "9k"), "id": "m1"}).ids
     assert "barclays" not in read_as_model(ann, "What do I owe?")
+
+
+@pytest.mark.parametrize("selected", ["message", "forgotten message", "memory"])
+def test_reply_that_repeats_an_erased_message_is_hidden_and_named(memql_db, ann, selected):
+    message, reply = ann.add(to_messages(*ILLNESS)).ids
+    ann.add(to_messages(*AFTER))
+    later = ann.add(to_messages("What shall I cook?", "Lentils suit your diabetes. Add some rosemary.")).ids[1]
+    memory = ann.memories()[0].id
+    if selected == "forgotten message":
+        ann.forget(message)
+
+    retained = erase_and_compare(memql_db, ids=[memory if selected == "memory" else message])
+    assert (retained[reply], retained[later]) == ("SOURCE", "SOURCE")
+    assert "diabetes" not in read_as_model(ann, "Which drinks should I avoid, and do lentils suit me?")
+    assert list_memories(ann) == [*AFTER, "What shall I cook?", "Add some rosemary."]
+
+    ann.erase(list(retained))
+    assert "diabetes" not in read_history(ann)
+
+
+def test_reply_to_an_erased_author_is_hidden_and_named(memql_db, ann):
+    reply = ann.add(to_messages(*ILLNESS)).ids[1]
+    for _ in range(2):
+        fields = "remaining { effects { node { id } } }"
+        result = mutate(memql_db, "erase", fields, selection={"author": "Ann"}, idempotencyKey="once")
+        assert result["remaining"]["effects"] == [{"node": {"id": reply}}]
+    assert "diabetes" not in read_as_model(ann, "What may I drink?")
+
+
+def test_reply_is_hidden_although_it_had_no_memory_yet(ann):
+    message, reply = ann.add(to_messages(*ILLNESS)).ids
+    assert ann.erase(message).remaining_sources == (reply,)
+    assert list_memories(ann) == []
+
+
+def test_reply_to_another_speaker_is_hidden_too(ann):
+    messages = to_messages(*ILLNESS)
+    ann.add([{"role": "user", "content": BEFORE[0]}])
+    message = ann.add([messages[0] | {"name": "Bob"}, messages[1]]).ids[0]
+    ann.erase(message)
+    assert list_memories(ann) == [BEFORE[0]]
 
 
 def test_resending_can_be_allowed(ann):

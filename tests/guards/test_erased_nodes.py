@@ -13,6 +13,11 @@ from tests.harness.scripted_claims import open_with_claims, wait_for_nodes
 pytestmark = pytest.mark.slow
 
 ANN, BOB = name_users(2)
+PLAN = (
+    "(g:Goal {title: $name, domain: 'organization'}), "
+    "(:Task {title: 'Tag it', domain: 'organization'})-[:PART_OF]->(g), "
+    "(:Task {title: 'Ship it', domain: 'organization'})-[:PART_OF]->(g)"
+)
 
 
 @pytest.fixture(scope="module")
@@ -121,15 +126,15 @@ def test_answer_is_erased_with_a_value_that_its_query_has_read(db, model, query)
 def test_answer_is_erased_with_a_value_of_a_version_that_was_emptied_before(db, model, other_nodes, request):
     db.execute("UNWIND range(1, $n) AS n CREATE (:Company {name: 'Works ' + n, boss: 'Al'})", n=other_nodes)
     put(db, "Norvik is run by Ivo.", key="history")
-    catalog = put(db, "Norvik makes quorls.", key="catalog")
+    renaming = put(db, "Norvik was renamed Nordic.", key="renaming")
     leadership = put(db, "Norvik is run by Odile.", key="leadership")
     repeating = model.ask(db.user(ANN), "MATCH (c:Company) RETURN reverse(max(c.boss)) AS boss")
     assert "elidO" in repeating.text
 
-    # The only version with that boss has the product too, so it is emptied with the catalog.
+    # The only version with that boss has the new name too, which it can't do without.
     db.remove_document("leadership", domain="organization")
     wait_for_nodes(db)
-    erase_and_compare(db, ids=[catalog])
+    erase_and_compare(db, ids=[renaming])
     assert read_rows(db.user(ANN), "WITH HISTORY MATCH (c:Company {boss: 'Odile'}) RETURN c.name") == []
     if "whole" in request.node.callspec.id:  # A partition erases the answer with that version already.
         assert [answer.id for answer in db.user(ANN).answers()] == [repeating.id]
@@ -151,11 +156,66 @@ def test_answer_is_erased_with_a_relation_that_it_tells(db, model):
     assert [answer.id for answer in ann.answers()] == [other.id]
 
 
-def test_erased_node_names_the_texts_that_may_fill_it_again(db):
+def test_erased_node_names_the_texts_that_have_filled_it(db):
     put(db, "Norvik is run by Odile.\n\nThe weather was fine.")
     ann = db.user(ANN)
     ((section,),) = read_rows(ann, "MATCH (e:Event) WHERE e.content CONTAINS 'Odile' RETURN e.id")
     assert erase_and_compare(db, ids=[find_id(ann, ":Company")]) == {section: "SOURCE"}
+
+
+@pytest.mark.parametrize("told", ["Norvik is run by Odile.", "Norvik, we hear, is fine. Norvik is run by Ivo."])
+def test_erased_node_stays_away_when_its_paragraph_is_edited(db, told):
+    put(db, "Norvik is run by Odile. It is based in Tartu.")
+    erase_and_compare(db, ids=[find_id(db.user(ANN), ":Company")])
+
+    for addition in ("The weather was fine.", "Halden is run by Al."):
+        put(db, f"{told} It is based in Tartu. {addition}")
+    assert read_rows(db.user(ANN), "MATCH (n:Company|Place) RETURN n.name ORDER BY n.name") == [["Halden"], ["Tartu"]]
+    assert "Norvik" not in str(read_rows(db.user(ANN), "WITH HISTORY MATCH (c:ModelClaim) RETURN c.subject, c.value"))
+
+
+def test_erased_claim_stays_away_when_its_paragraph_is_edited(whole):
+    put(whole, "Norvik is run by Odile. It makes quorls.")
+    erase_and_compare(whole, ids=[find_id(whole, ":ModelClaim {value: 'quorls'}")])
+    put(whole, "Norvik is run by Odile. It makes quorls. It makes ropes.")
+    assert read_rows(whole, "MATCH (c:Company) RETURN c.boss, c.products") == [["Odile", ["ropes"]]]
+
+
+def test_texts_fill_an_erased_node_that_a_person_has_created_again(whole):
+    put(whole, "Norvik is run by Odile.")
+    erase_and_compare(whole, ids=[find_id(whole, ":Company")])
+    whole.execute("CREATE (:Company {name: 'Norvik', boss: 'Al'})")
+    put(whole, "Norvik is run by Odile. Norvik makes ropes.")
+    assert read_rows(whole, "MATCH (c:Company) RETURN c.boss, c.products") == [["Al", ["ropes"]]]
+
+
+def apply_plan(db, statement):
+    mutation = f"""plan(name: String!): Tag! @access(call: USER, writeAs: STAFF)
+        @cypher(statement: "MATCH (t:Tag) {statement} RETURN t")"""
+    db.apply_typedefs(TYPES.replace("type Mutation {", f"type Mutation {{ {mutation}"))
+
+
+@pytest.mark.parametrize("is_of_caller", [False, True], ids=["new", "as up to 0.8.0"])
+def test_shared_goal_and_tasks_of_a_mutation_outlast_its_caller(db, is_of_caller):
+    db.execute("CREATE (:Tag {name: 'red'})")
+    owner = "domain: 'organization', owner: $caller" if is_of_caller else "domain: 'organization'"
+    apply_plan(db, f"CREATE {PLAN.replace("domain: 'organization'", owner)}")
+    call(db, ANN, 'plan(name: "Release 9.0")')
+    apply_plan(db, f"CREATE {PLAN}")
+    db.user(ANN).remember("Likes tea")
+
+    query = "MATCH (w:Goal|Task) RETURN w.title, w.owner, w.id ORDER BY w.title"
+    shared = read_rows(db.user(BOB), query)
+    owner = ANN if is_of_caller else "memql:organization"
+    assert [row[:2] for row in shared] == [["Release 9.0", owner], ["Ship it", owner], ["Tag it", owner]]
+    assert erase_and_compare(db, owner=ANN) == {row[2]: "OTHER_SOURCES" for row in shared}
+    assert read_rows(db.user(BOB), query) == shared
+
+
+def test_shared_task_of_an_erased_assignee_is_named(db):
+    db.execute("CREATE (:Task {title: 'Ship it', domain: 'organization', assignee: $user})", user=ANN)
+    db.user(ANN).remember("Likes tea")
+    assert erase_and_compare(db, owner=ANN) == {find_id(db.user(BOB), ":Task"): "OTHER_SOURCES"}
 
 
 def test_shared_node_of_a_mutation_outlasts_its_caller(db):

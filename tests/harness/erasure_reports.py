@@ -66,6 +66,7 @@ def erase_and_compare(client, **selection):
         claims = jwt.decode(result["signedReceipt"], options={"verify_signature": False})
         assert _list_effects(result["remaining"], "RETAINED") == retained
         assert (claims["complete"], claims["retained_items"]) == (True, len(retained))
+        assert sorted(claims["retained_ids"]) == sorted(retained)
     return retained
 
 

@@ -1,8 +1,10 @@
-"""After any erasure, each word of the erased text is in no file, or in an item that the result names and the receipt
-counts. What others wrote is still there. The model's replies are scripted."""
+"""After any erasure, each word of the erased text is in no file, or in an item that the result and the receipt
+name. What others wrote is still there, and each value that a person has set is still there at its time. The model's
+replies are scripted."""
 
 import random
 from contextlib import ExitStack
+from datetime import UTC, datetime
 
 import pytest
 
@@ -44,6 +46,8 @@ class Story:
         self.tags = ["plain"]
         self.erased_words = []
         self.named_ids = set()
+        self.edits = []
+        """What the staff has set in companies, each with a time at which it held."""
         self.log = [seed]
 
     def run(self):
@@ -75,12 +79,21 @@ class Story:
         self.db.put_document(key, "\n\n".join(sentences), domain="organization")
 
     def touch(self, _):
-        """Change a node by hand, so that it outlasts its texts."""
+        """Change a node by hand, so that it outlasts its texts. The second edit leaves the first only in the past."""
         name = self.random.choice(COMPANIES)
-        if list(self.home.query("MATCH (c:Company {name: $name}) RETURN 1 AS one", name=name)):
-            # It keeps the earlier words: an old version that has an erased value is lost whole.
-            statement = "MATCH (c:Company {name: $name}) SET c.tier = coalesce(c.tier, '') + $word"
-            self.home.execute(statement, name=name, word=self.create_word(STAFF))
+        for _ in range(2):
+            self.edit(name)
+
+    def edit(self, name):
+        statement = "MATCH (c:Company {name: $name}) SET c.tier = $word RETURN elementId(c) AS id"
+        if self.random.random() < 0.5:  # The list also has members from texts.
+            statement = statement.replace("SET", "SET c.products = coalesce(c.products, []) + $word,")
+
+        word = self.create_word(STAFF)
+        rows = list(self.home.execute(statement, name=name, word=word))
+        self.edits += [(row["id"], datetime.now(UTC), word, "products" in statement) for row in rows]
+        if not rows:
+            del self.words[word]
 
     def say(self, user):
         word = self.create_word(user)
@@ -152,6 +165,14 @@ class Story:
         texts = str([*history, *self.read_texts()]).lower()
         assert [word for word in self.words if word not in texts] == [], (self.log, self.words)
         assert self.read_links(selection.get("owner")) == links, self.log
+        self.check_edits()
+
+    def check_edits(self):
+        for id_, time, word, is_in_list in self.edits:
+            query = "MATCH (c:Company) WHERE elementId(c) = $id RETURN c.tier AS tier, c.products AS products"
+            rows = list(self.home.query(f"AS OF $time {query}", id=id_, time=time))
+            assert [row["tier"] for row in rows] == [word], self.log
+            assert not is_in_list or word in rows[0]["products"], self.log
 
     def read_history(self):
         readers = [self.db.user(user) for user in USERS]

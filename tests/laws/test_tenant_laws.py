@@ -127,7 +127,7 @@ def test_rebuilt_graphs_equal_the_live_ones_at_every_position(steps: list[Step])
         new_stores = (
             GraphStore(Path(folder), tenant="rebuilt", engine=ENGINE, limits=LIMITS, lookup_ids=tenant._ids),
             VectorIndex(Path(folder), tenant="rebuilt", limits=LIMITS),
-            TextIndex(Path(folder), tenant="rebuilt", limits=LIMITS),
+            TextIndex(Path(folder), tenant="rebuilt", limits=LIMITS, read_versions=tenant._read_versions),
         )
         for store in new_stores:
             store.load()

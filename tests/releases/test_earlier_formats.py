@@ -110,3 +110,12 @@ async def test_mark_and_settings_for_calls_of_record_version_10_are_read(data, o
         for tenant, values in expected.items():
             response = await caller.http.post("/graphql", json=body, headers={"x-memql-tenant": tenant})
             assert list(response.json()["data"]["catalog"]["settings"].values()) == values
+
+
+async def test_tombstone_of_format_4_names_the_reply_that_an_erasure_has_left(data, open_server):
+    folder = FOLDER / "earlier_formats" / "record-11-journal-12"
+    unpack(folder / "tenant.tar.xz", data / "tenants", lambda name: True)
+    query = "{ erasurePreview(selection: {derivedFromErased: true}) { counts { outcome kind count } } }"
+    async with open_server() as caller:
+        counts = (await caller.ask(query))["erasurePreview"]["counts"]
+    assert counts == [{"outcome": "RETAINED", "kind": "Event", "count": 1}]

@@ -124,7 +124,14 @@ def test_ready_rules_get_their_present_queries(data, tmp_path):
     statement = "UNWIND $rows AS row REMEMBER (:RetentionRule {name: row.name, query: row.query})"
     source.run("query", statement, "--param", f"rows={rows}")
     import_without_mark(source, shop, tmp_path / "export.jsonl")
-    assert (read_rules(source), read_rules(shop)) == (stored, expected)
+    assert read_rules(shop) == expected
+
+    # A journal with the mark may be from 0.8.0, whose `old` forgot pinned memories.
+    assert read_rules(source) == stored | {"old 1": expected["old 1"]}
+    source.run(
+        "query", "MATCH (r:RetentionRule {name: 'old 1'}) SET r.query = $query", "--param", f"query={stored['old 1']}"
+    )
+    assert read_rules(source) == stored, "a person has changed it back"
 
     shop.run("retention", "add", "later", stored["old 0"])
     assert read_rules(shop)["later"] == stored["old 0"], "a rule that is added afterwards is meant so"

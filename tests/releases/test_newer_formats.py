@@ -12,7 +12,7 @@ from engine.database.backup.manifest import Manifest, tenant_folder
 from engine.database.backup.segments import read_segments, write_segment
 from engine.database.backup.storage import open_storage
 from engine.database.journal import recovery
-from engine.database.journal.journal import FILE_VERSION
+from engine.database.journal.journal import COMMON_FILE_VERSION, FILE_VERSION
 from engine.model import record_format
 from engine.runtime.clock import SystemClock
 from engine.runtime.refusals import RefusedError
@@ -49,10 +49,10 @@ async def test_first_record_gives_an_older_file_the_present_version(open_server,
     assert read_version(data / JOURNAL) == 4
     async with open_server() as caller:
         await caller.do("remember", text="tea")
-    assert read_version(data / JOURNAL) == FILE_VERSION
+    assert read_version(data / JOURNAL) == COMMON_FILE_VERSION
     assert recovery.inspect_journal((data / JOURNAL).parent) is True
     assert recovery.rebuild_index((data / JOURNAL).parent) is None
-    assert read_version(data / JOURNAL) == FILE_VERSION
+    assert read_version(data / JOURNAL) == COMMON_FILE_VERSION
 
 
 def raise_file_version(data):

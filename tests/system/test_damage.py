@@ -17,7 +17,7 @@ import pytest
 
 from engine.database.journal import salvage
 from engine.database.journal.catalog_loader import load_catalog
-from engine.database.journal.journal import FILE_VERSION, JOURNAL_READ_ERRORS
+from engine.database.journal.journal import COMMON_FILE_VERSION, JOURNAL_READ_ERRORS
 from engine.database.journal.recovery import JournalDamage, accept_loss, open_journal, rebuild_index, verify_journal
 from engine.database.journal.salvage import JOURNAL_FILE
 from engine.limits import Limits
@@ -370,5 +370,5 @@ def test_older_journal_version_is_upgraded(open_ledger: Callable[..., Ledger], r
     assert check_outcome(ledger.directory, content) == "RIGHT"
     journal_and_index = open_journal(ledger.directory, SteppingClock())
     assert not isinstance(journal_and_index, JournalDamage)
-    assert journal_and_index[0].db.execute("PRAGMA user_version").fetchone() == (FILE_VERSION,)
+    assert journal_and_index[0].db.execute("PRAGMA user_version").fetchone() == (COMMON_FILE_VERSION,)
     journal_and_index[0].close()

@@ -1,6 +1,7 @@
 """Repeat erasures in a restored journal: content that was erased after the backup must not return."""
 
-from collections.abc import Collection, Iterable, Iterator
+from collections import defaultdict
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 from typing import NamedTuple
@@ -16,10 +17,12 @@ from engine.database.projections.columns.version_columns import Columns
 from engine.database.write.committer import Committer
 from engine.environment import Environment
 from engine.model.catalog_commands import ChangeTeam
-from engine.model.commands import CommandRequest, EraseItem
-from engine.model.events import ItemErased, MembersChanged
+from engine.model.commands import CommandRequest, EraseItem, SentenceRemoval
+from engine.model.events import SAME_STATEMENT, ItemErased, ItemRecorded, ItemRetired, MembersChanged
+from engine.model.partitions import is_shared
 from engine.model.principal import Principal
 from engine.model.record_format import Record, decode_record
+from engine.text.corrections import find_removed_sentences, locate_sentences
 from memql.errors import Refusal
 
 
@@ -28,15 +31,49 @@ class Membership(NamedTuple):
     user: str
 
 
-def find_erased_items(directory: Path) -> list[str]:
-    """Return the ids of all items that were erased in a journal, as far as it can be read."""
+class PastErasures(NamedTuple):
+    """The ids of erased items, and the sentences that their erasures have hidden, such as echoes."""
+
+    ids: Sequence[str] = ()
+    removals: Sequence[SentenceRemoval] = ()
+
+
+def find_erasures(directories: Iterable[Path]) -> PastErasures:
+    """Return what was erased in the journals of a tenant, as far as they can be read."""
     ids: list[str] = []
-    with suppress(*JOURNAL_READ_ERRORS), closing(connect_read_only(directory / JOURNAL_FILE)) as db:
-        for row in db.execute(f"SELECT {RECORD_COLUMNS} FROM records WHERE instr(header, ?)", (b'"t":"erased"',)):
-            record = decode_record(unpack_record(row))
-            if isinstance(record, Record):
-                ids += [event.id for event in record.events if isinstance(event, ItemErased)]
-    return ids
+    sentences: defaultdict[str, list[str]] = defaultdict(list)
+    query = f"SELECT {RECORD_COLUMNS} FROM records WHERE instr(header, ?)"
+    for directory in directories:
+        with suppress(*JOURNAL_READ_ERRORS), closing(connect_read_only(directory / JOURNAL_FILE)) as db:
+            for row in db.execute(query, (b'"t":"erased"',)):
+                record = decode_record(unpack_record(row))
+                if isinstance(record, Record):
+                    ids += [event.id for event in record.events if isinstance(event, ItemErased)]
+                    with suppress(*JOURNAL_READ_ERRORS):  # A damaged index must not cost the later erasures.
+                        for memory, own in _list_hidden_sentences(ItemIndex(db), record):
+                            sentences[memory] += own
+    return PastErasures(ids, [SentenceRemoval(memory, own, "", None) for memory, own in sentences.items()])
+
+
+def _list_hidden_sentences(index: ItemIndex, record: Record) -> Iterator[tuple[str, list[str]]]:
+    """Yield the IDs of the memories that have lost sentences by an erasure, each with these."""
+    for event in record.events:
+        if isinstance(event, ItemRecorded) and event.reason == SAME_STATEMENT:
+            previous, rest = event.previous, str(event.properties.get("text", ""))
+        elif isinstance(event, ItemRetired) and event.reason == SAME_STATEMENT:
+            previous, rest = event.dense, ""
+        else:
+            continue
+        text = str(index.items([previous])[previous].properties.get("text", ""))
+        yield event.id, find_removed_sentences(text, rest)
+
+
+def _is_needed(index: ItemIndex, removal: SentenceRemoval) -> bool:
+    """Return whether a journal has a memory with these sentences, which is no copy of one of its home."""
+    memory = index.item(removal.memory)
+    if memory is None or (is_shared(memory) and index.home_position()):
+        return False
+    return bool(locate_sentences(str(memory.properties.get("text", "")), removal.sentences))
 
 
 def find_erased_members(directories: Iterable[Path]) -> set[Membership]:
@@ -75,10 +112,10 @@ def open_committer(directory: Path, environment: Environment) -> Iterator[tuple[
         yield Committer(journal, index, columns, adjacency, environment, lambda records: None), index
 
 
-def repeat_erasures(directory: Path, ids: list[str], environment: Environment, actor: str) -> int:
+def repeat_erasures(directory: Path, erasures: PastErasures, environment: Environment, actor: str) -> int:
     """Erase these items in the journal of `directory`, if they have content there. Return how many had."""
     with closing(connect_read_only(directory / JOURNAL_FILE)) as db:
-        remaining_ids = [id_ for id_ in ids if (item := ItemIndex(db).item(id_)) and not item.erased]
+        remaining_ids = [id_ for id_ in erasures.ids if (item := ItemIndex(db).item(id_)) and not item.erased]
     if not remaining_ids:
         return 0
     with open_committer(directory, environment) as (committer, index):
@@ -86,7 +123,8 @@ def repeat_erasures(directory: Path, ids: list[str], environment: Environment, a
         count = len(remaining_ids)
         while remaining_ids:  # One command erases a limited number of items.
             batch = tuple(remaining_ids[: environment.limits.erased_items])
-            receipt = committer.write(CommandRequest(EraseItem(ids=batch), principal))
+            removals = [removal for removal in erasures.removals if _is_needed(index, removal)]
+            receipt = committer.write(CommandRequest(EraseItem(ids=batch), principal, removals=removals))
             if isinstance(receipt, Refusal) or not receipt.ids:
                 raise JournalError("an erasure could not be repeated")
             remaining_ids = [id_ for id_ in remaining_ids if (item := index.item(id_)) and not item.erased]

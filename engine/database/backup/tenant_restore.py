@@ -19,7 +19,13 @@ from engine.database.backup.manifest import read_manifest
 from engine.database.backup.segments import read_changing_segments
 from engine.database.backup.storage import BackupStorage
 from engine.database.journal.item_index import ItemIndex
-from engine.database.journal.journal import create_journal, insert_records, read_last_record
+from engine.database.journal.journal import (
+    FILE_VERSION,
+    create_journal,
+    insert_records,
+    raise_file_version,
+    read_last_record,
+)
 from engine.database.journal.recovery import ProgressCallback, record_loss
 from engine.database.journal.salvage import JOURNAL_FILE, MissingContent
 from engine.model.events import Event, ItemErased, ItemRetired, LossAccepted, RecordCopied, VersionsErased
@@ -94,6 +100,8 @@ def restore_journal(
             message = f"the backup of `{source.tenant}` has no record that early"
             raise RefusedError(invalid("NOTHING_TO_RESTORE", message, "", "choose a later time or position"))
         spoiled_positions = tuple(missing_content.unexplained_positions)
+        if spoiled_positions:  # They may have reduced frames, without the record of their erasure.
+            raise_file_version(db, FILE_VERSION)
         erasures = tuple(_erase_blank_items(index, spoiled_positions, has_copies=source.is_partition))
     if position:
         unknown_records = (clock.now() - manifest.as_of) // MICROSECONDS_PER_RECORD

@@ -35,6 +35,7 @@ from engine.model.events import (
     TenantConfigured,
     TenantPartitioned,
     TypesDeclared,
+    ValuePlace,
     Vector,
     VectorRecorded,
     VersionsErased,
@@ -165,6 +166,11 @@ def _write_state(values: Mapping[str, Sequence[tuple[int, float]]], ids: Exporte
     return {name: {ids.items[root]: value for root, value in pairs} for name, pairs in values.items()}
 
 
+def _read_value_place(data: Any, find_root: RootLookup) -> ValuePlace:
+    name, length, index = data
+    return TEXT.read(name, find_root), INTEGER.read(length, find_root), INTEGER.read(index, find_root)
+
+
 def _read_item(id_: Any, find_root: RootLookup) -> int:
     if not isinstance(id_, str) or id_.startswith("rel_"):
         raise TypeError
@@ -189,6 +195,7 @@ STATE = ValueFormat("a map from names to maps from items to numbers", _read_stat
 TEXTS = _list_of("a list of texts", TEXT)
 POSITIONS = _list_of("a list of positions", INTEGER)
 VERSIONS = _list_of("a list of version numbers", replace(INTEGER, write=lambda dense, ids: ids.versions[dense]))
+VALUE_PLACES = _list_of("a list with the name, length and index of each value", ValueFormat("", _read_value_place))
 RELATIONS = ValueFormat(
     "a list of the ids of relations",
     lambda data, find_root: tuple(map(find_root, data)),
@@ -245,7 +252,9 @@ CHANGES = (
     ChangeFormat("forgottenItem", ItemRetired, (_ID, _REPLACED_BY, _REASON)),
     ChangeFormat("forgottenRelation", RelationRetired, (_ID, _REASON)),
     ChangeFormat("erasedItem", ItemErased, (_ID, _POSITIONS)),
-    ChangeFormat("erasedVersions", VersionsErased, (_ID, Field("versions", VERSIONS), _POSITIONS)),
+    ChangeFormat("erasedVersions", VersionsErased, (
+        _ID, Field("versions", VERSIONS), _POSITIONS, Field("values", VALUE_PLACES, ()),
+    )),
     ChangeFormat("erasedRelations", RelationsErased, (Field("roots", RELATIONS, name="ids"), _POSITIONS)),
     ChangeFormat("vector", VectorRecorded, (
         Field("root", ITEM, name="item"), Field("previous", INTEGER, 0, "previousPosition"),

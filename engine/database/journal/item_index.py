@@ -39,6 +39,7 @@ from engine.database.journal.journal import JournalError
 from engine.database.journal.name_index import DOMAIN_NUMBERS, delete_names, find_roots, insert_names
 from engine.database.journal.row_insertion import insert_columns
 from engine.database.journal.section_references import PACKED_START, pack_section
+from engine.model.erased_content import count_reductions, reduce_content
 from engine.model.events import (
     DECLARATION_EVENTS,
     Event,
@@ -151,6 +152,8 @@ class ItemIndex:
                     continue
                 case ItemErased():
                     erased_authors |= self._erase_versions(event, self.versions(event.root))
+                case VersionsErased() if event.values:
+                    self._reduce_versions(event)
                 case VersionsErased():
                     erased_authors |= self._erase_versions(event, event.versions)
                 case RelationsErased():
@@ -340,7 +343,8 @@ class ItemIndex:
     def _erase_versions(self, event: ItemErased | VersionsErased, versions: Sequence[int]) -> dict[int, int]:
         """Remove the content of these versions. Return the code of the author of each."""
         states = self.items(self.versions(event.root))
-        delete_names(self.db, states.values(), versions, self.code_of)
+        remaining = (state for dense, state in states.items() if dense not in versions)
+        delete_names(self.db, states.values(), remaining, self.code_of)
         if event.root in versions and (key := scoped_key(states[event.root])):
             self._release_key(key, states[event.root])
         crc, authors = content_checksum(event.id, None), {}
@@ -350,6 +354,21 @@ class ItemIndex:
             self._unpack_row(dense - 1)
             self.db.execute("UPDATE items SET body = NULL WHERE dense = ?", (dense,))
         return authors
+
+    def _reduce_versions(self, event: VersionsErased) -> None:
+        """Remove single values from versions. These are never their keys or authors."""
+        before = self.read_versions(event.root)
+        for dense in event.versions:
+            (body,) = unpack_bodies(
+                self.db.execute(f"SELECT {ITEM_BODY} FROM items i WHERE dense = ?", (dense,)).fetchone()
+            )
+            if body is not None:
+                rest = content_json(reduce_content(body, event.values))
+                self._update_numbers("items", "dense", dense, crc=content_checksum(event.id, rest))
+                self.db.execute("UPDATE items SET body = ? WHERE dense = ?", (rest, dense))
+
+        delete_names(self.db, before, self.read_versions(event.root), self.code_of)
+        self._apply_state(count_reductions(event))
 
     def _erase_relations(self, roots: Sequence[int]) -> None:
         """Remove the content of all versions of these relations. An empty body marks those that no read returns any

@@ -20,12 +20,21 @@ from engine.database.journal.record_rows import (
     pack_record,
     unpack_record,
 )
-from engine.model.record_format import GENESIS, RecordDamage, StoredRecord, weigh_record
+from engine.model.record_format import (
+    COMMON_RECORD_VERSION,
+    GENESIS,
+    RecordDamage,
+    StoredRecord,
+    read_record_version,
+    weigh_record,
+)
 from engine.runtime.durable_files import sync_file, sync_handle
 
-FILE_VERSION = 11
-"""Version of the file. One of an older version gets it with its next record: opening a journal reads only the last
-records, so the file itself has to tell a release that it can't read all of them."""
+FILE_VERSION = 12
+"""Version of the file. One of an older version gets it with the first record that needs it: opening a journal reads
+only the last records, so the file itself has to tell a release that it can't read all of them."""
+COMMON_FILE_VERSION = 11
+"""That of a file with records up to `COMMON_RECORD_VERSION`. Until a cluster is upgraded, its nodes may go back."""
 OLDEST_SCHEMA_VERSION = 4
 """Files before this version have other tables, and are rebuilt from their records when they are opened."""
 APPLICATION_ID = 0x4D656D51
@@ -207,7 +216,7 @@ class Journal:
         """Replace the frames of a record after an erasure. Header and hash stay the same."""
         position, _, header, frames, _ = pack_record(stored_record)
         self.db.execute("UPDATE records SET header = ?, frames = ? WHERE position = ?", (header, frames, position))
-        _raise_file_version(self.db)
+        raise_file_version(self.db, COMMON_FILE_VERSION)
 
     def truncate_wal(self) -> bool:
         """Checkpoint SQLite's write-ahead log and truncate it, so that erased content remains in neither file. Return
@@ -314,13 +323,14 @@ def require_intact[T](entry: T | RecordDamage) -> T:
 def insert_records(db: sqlite3.Connection, records: Sequence[StoredRecord]) -> None:
     """Insert records into the open transaction."""
     db.executemany("INSERT INTO records VALUES (?, ?, ?, ?, ?)", map(pack_record, records))
-    _raise_file_version(db)
+    is_common = all(read_record_version(record) <= COMMON_RECORD_VERSION for record in records)
+    raise_file_version(db, COMMON_FILE_VERSION if is_common else FILE_VERSION)
 
 
-def _raise_file_version(db: sqlite3.Connection) -> None:
+def raise_file_version(db: sqlite3.Connection, needed_version: int) -> None:
     (version,) = db.execute("PRAGMA user_version").fetchone()
-    if version < FILE_VERSION:
-        db.execute(f"PRAGMA user_version = {FILE_VERSION}")
+    if version < needed_version:
+        db.execute(f"PRAGMA user_version = {needed_version}")
 
 
 _PRAGMAS = (
@@ -373,7 +383,7 @@ def _encode_empty_journal() -> bytes:
         db.executescript(_CREATE)
         db.execute("INSERT INTO meta VALUES ('uid', ?)", (_TEMPLATE_UID,))
         db.execute(f"PRAGMA application_id = {APPLICATION_ID}")
-        db.execute(f"PRAGMA user_version = {FILE_VERSION}")
+        db.execute(f"PRAGMA user_version = {COMMON_FILE_VERSION}")
         db.commit()
         content = db.serialize()
         return content[:18] + _WAL_VERSIONS + content[20:]

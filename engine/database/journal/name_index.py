@@ -8,7 +8,7 @@ items themselves.
 
 import hashlib
 import sqlite3
-from collections.abc import Callable, Container, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 
 import orjson
 
@@ -41,15 +41,13 @@ def insert_names(db: sqlite3.Connection, versions: Iterable[ItemRecorded], code_
 
 
 def delete_names(
-    db: sqlite3.Connection, versions: Iterable[ItemState], erased: Container[int], code_of: CodeLookup
+    db: sqlite3.Connection, before: Iterable[ItemState], after: Iterable[ItemState], code_of: CodeLookup
 ) -> None:
-    """Delete the names that only the versions `erased` of an item have, before their content is erased. `versions` are
-    all of its versions."""
-    rows: tuple[set[_Row], set[_Row]] = (set(), set())
-    for state in versions:
-        rows[state.dense in erased].update(_rows(state, code_of))
+    """Delete the names that an item loses by an erasure, given its versions before it and those that remain."""
+    old_rows = {row for state in before for row in _rows(state, code_of)}
+    remaining_rows = {row for state in after for row in _rows(state, code_of)}
     condition = "name = ? AND domain = ? AND owner = ? AND kind = ? AND root = ?"
-    db.executemany(f"DELETE FROM names WHERE {condition}", rows[True] - rows[False])
+    db.executemany(f"DELETE FROM names WHERE {condition}", old_rows - remaining_rows)
 
 
 def has_names(db: sqlite3.Connection, event: ItemRecorded, code_of: CodeLookup) -> bool:

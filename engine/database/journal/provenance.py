@@ -21,7 +21,7 @@ from engine.model.record_format import (
     StoredRecord,
     chain_hash,
     content_json,
-    digest,
+    is_frame_intact,
     list_structures,
     split_frames,
 )
@@ -191,7 +191,8 @@ def _reasons(
         if content is None:
             yield number, ""
             continue
-        if digest(salt, content).hex() != header["digests"][index * _HEX_LENGTH : (index + 1) * _HEX_LENGTH]:
+        expected_digest = bytes.fromhex(header["digests"][index * _HEX_LENGTH : (index + 1) * _HEX_LENGTH])
+        if not is_frame_intact(expected_digest, salt, content):
             raise ValueError
         content_data = orjson.loads(content_json(content)) if content else {}
         yield number, content_data.get("reason", "")

@@ -13,6 +13,7 @@ from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import JOURNAL_READ_ERRORS, JournalError, create_journal, insert_records
 from engine.database.journal.name_index import has_names
 from engine.database.journal.record_rows import RECORD_COLUMNS, unpack_record
+from engine.model.erased_content import remove_values
 from engine.model.events import (
     DECLARATION_EVENTS,
     Event,
@@ -32,6 +33,7 @@ from engine.model.record_format import (
     StoredRecord,
     chain_hash,
     decode_record,
+    has_reduced_frames,
     mark_missing_content,
     weigh_record,
 )
@@ -144,7 +146,7 @@ class MissingContent:
         for event in record.events:
             if isinstance(event, LossAccepted):
                 self._explained_positions.update(event.spoiled)
-        if mark_missing_content(stored_record):
+        if mark_missing_content(stored_record) or has_reduced_frames(stored_record):
             self._incomplete_positions.add(stored_record.position)
 
     @property
@@ -235,7 +237,8 @@ def _matches_event(index: ItemIndex, event: Event, record: Record) -> bool:
         case ItemErased():
             return all(item.erased for item in index.items(index.versions(event.root)).values())
         case VersionsErased():
-            return all(item.erased for item in index.items(event.versions).values())
+            versions = (item for item in index.items(event.versions).values() if not item.erased)
+            return all(event.values and remove_values(it.properties, event.values) == it.properties for it in versions)
     return not isinstance(event, DECLARATION_EVENTS) or record.position in index.declaration_positions()
 
 

@@ -283,7 +283,8 @@ def _positions_of_target(view: ReadView, id_: str) -> Numbers:
 def _erasure_positions(view: ReadView, versions: Mask) -> Numbers:
     """Return the positions at which one of these versions was erased. No column holds them, but they are few."""
     columns = view.scope.columns
-    erased_versions = [dense for dense in columns.erased_dense_ids if dense < len(versions) and versions[dense]]
+    candidates = (*columns.erased_dense_ids, *columns.reduced_versions.tolist())
+    erased_versions = [dense for dense in candidates if dense < len(versions) and versions[dense]]
     roots = set(columns.column("root")[erased_versions].tolist())
     if not roots:
         return np.empty(0, np.int64)

@@ -173,7 +173,9 @@ class NodeNames:
         if self._erasure_count == self._columns.erasure_count:
             return False
         self._erasure_count = self._columns.erasure_count
-        return bool(self._columns.column("erased")[np.array(self._table.namings, np.int64)].any())
+        namings = np.array(self._table.namings, np.int64)
+        is_reduced = np.isin(namings, self._columns.reduced_versions)
+        return bool((self._columns.column("erased")[namings] | is_reduced).any())
 
 
 def list_own_nodes(columns: Columns, catalog: Catalog, first: int, end: int) -> Numbers:

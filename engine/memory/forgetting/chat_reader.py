@@ -57,12 +57,14 @@ class ChatReader:
         """Return the current memory of a message."""
         return self._find_memory(self._items[message])
 
-    def read_chat(self, message: ChatMessage, *, from_start: bool = False) -> Chat:
-        """`from_start` reads back to the last long pause, however far that is."""
+    def read_chat(self, message: ChatMessage, *, from_start: bool = False, may_have_ended: bool = False) -> Chat:
+        """`from_start` reads back to the last long pause, however far that is. Without `may_have_ended`, a forgotten
+        message has no chat."""
         item = self._items[message]
         if item.kind != "Event":
             return [message]
         events = self._view.scope.visible_in_stream(item.stream, "Event")
+        events = np.union1d(events, [item.dense]) if may_have_ended else events
         events = events[
             np.argsort(rank_events(self._view, self._view.scope.columns.column("root")[events]), kind="stable")
         ]

@@ -1,6 +1,6 @@
 """Find the sentences that tell or repeat an item which somebody forgets by hand."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Set
 from functools import cache
 
 import numpy as np
@@ -42,7 +42,7 @@ class ItemSentences:
 
     def __init__(self, view: ReadView) -> None:
         self._view, self._model = view, _create_model(view.embedder)
-        self._readers: dict[tuple[str, str], ChatReader] = {}
+        self._readers: dict[tuple[str, str, str], ChatReader] = {}
 
     def find_quoted(self, memory: ItemState, quote: str, *, has_echoes: bool) -> Iterator[tuple[ItemState, list[str]]]:
         """Yield the sentences of a memory that have a quote, and their echoes."""
@@ -63,6 +63,21 @@ class ItemSentences:
             for message in (each for each in told if each.speaker is Speaker.OWNER):
                 yield from _find_memories(reader, self._select_echoes(message, told, reader.read_chat(message)))
 
+    def find_repeating_events(
+        self, item: ItemState, erased_ids: Set[str]
+    ) -> Iterator[tuple[ItemState, list[tuple[ItemState, list[str]]]]]:
+        """Yield the messages that repeat an item which is erased, also a forgotten one, each with the sentences that
+        its memory loses. Those with the `erased_ids` go themselves."""
+        for reader, told in self._find_told(item, is_any_speaker=True):
+            for message in (each for each in told if each.speaker is Speaker.OWNER):
+                chat = reader.read_chat(message, may_have_ended=True)
+                later = chat[chat.index(message) + 1 :] if message in chat else ()
+                if all(each.speaker is Speaker.OWNER or each.id in erased_ids for each in later):
+                    continue
+                for echo, sentences in self._select_echoes(message, told, chat).items():
+                    if sentences and echo.id not in erased_ids:
+                        yield reader.find_item(echo), list(_find_memories(reader, {echo: sentences}))
+
     def _select_echoes(self, message: ChatMessage, told: Sentences, chat: Chat) -> Sentences:
         """Any later word of an illness or a debt gives that away. But a train from Porto doesn't repeat that the user
         lives there, so a later reply needs more of an ordinary statement."""
@@ -82,16 +97,18 @@ class ItemSentences:
             if note.kind == "Memory" and not str(note.properties.get("external_key")).startswith("evt_"):
                 yield note, split_sentences(str(note.properties["text"]))
 
-    def _find_told(self, item: ItemState) -> Iterator[tuple[ChatReader, Sentences]]:
+    def _find_told(self, item: ItemState, *, is_any_speaker: bool = False) -> Iterator[tuple[ChatReader, Sentences]]:
+        """With `is_any_speaker`, whoever has written a message counts as the owner of its conversation."""
         is_statement = read_sort(item) == "statement"
         for cited in read_cited_sentences(self._view, [item]).get(item.root, ()) if is_statement else ():
             # A source from before its own sentence only explains it.
             is_own = not cited.is_doubt and cited.memory.root >= self._view.root_of(read_first_memory(item))
-            for reader, whole in self._find_told(cited.memory) if is_own else ():
+            for reader, whole in self._find_told(cited.memory, is_any_speaker=is_any_speaker) if is_own else ():
                 yield reader, {message: message.select(split_sentences(cited.text)[-1:]) for message in whole}
         for event, span in _find_sources(self._view, item):
-            key = event.owner, event.domain
-            reader = self._readers.setdefault(key, ChatReader(self._view, *key, self._model))
+            author = str(event.properties.get("author") or "") if is_any_speaker else ""
+            reader = ChatReader(self._view, event.owner, event.domain, self._model, author)
+            reader = self._readers.setdefault((event.owner, event.domain, author), reader)
             content = clean_content(event)
             start, end = content.move(*span) if span else (0, len(content.text))
             # The message has the text of its memory if that was corrected, so characters can't be compared.

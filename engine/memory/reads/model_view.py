@@ -19,6 +19,7 @@ from engine.model.claims import SUBJECT
 from engine.model.messages import is_transcript_only
 from engine.model.pleas import read_erased_ids
 from engine.model.state import NEVER
+from engine.model.tombstones import ECHO_STATE
 from engine.text.corrections import has_phrase
 from engine.text.gazetteer import is_extracted
 from engine.text.noise_filter import Noise
@@ -80,6 +81,8 @@ class _HiddenVersions:
         messages = unite(forgotten, shortened)
         events = unite(self._select(forgotten, "Event"), self._find_quoted(self._select(messages, "Memory")))
         events = unite(events, self._select(self._follow(self._erased_memories, "source", "DERIVED_FROM"), "Event"))
+        echoes = np.fromiter(self._columns.state.get(ECHO_STATE, {}), np.int64)  # Some have no memory to tell it.
+        events = unite(events, np.sort(echoes[np.isin(echoes, self._roots)]))
         events = unite(events, np.fromiter(self._find_kept_out(set(events.tolist())), np.int64))
         events = unite(events, self._find_payloads(self._select(forgotten, CALL_KIND)))
         messages = unite(messages, events)

@@ -1,10 +1,10 @@
 """Restore all journals of a tenant together, and bring its partitions up to their home while none of them is open."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
 
-from engine.database.backup.erasures import open_committer, repeat_erasures
+from engine.database.backup.erasures import PastErasures, open_committer, repeat_erasures
 from engine.database.backup.manifest import TENANTS_FOLDER, read_document, tenant_folder
 from engine.database.backup.tenant_restore import RestoredJournal, RestoreSource, restore_journal
 from engine.database.backup.workspace import place_journal
@@ -54,7 +54,7 @@ def restore_tenant(
             message = f"partition {number} in {source.storage} belongs to another tenant, or to another split of it"
             raise RefusedError(unavailable("BACKUP_INCOMPLETE", message, hint))
         was_ahead |= journal.was_ahead
-    update_draft(draft, (), environment, actor)
+    update_draft(draft, PastErasures(), environment, actor)
     return replace(home, was_ahead=was_ahead)
 
 
@@ -79,17 +79,18 @@ def list_draft(draft: Path) -> tuple[PartitionMap | None, dict[Partition, Path]]
     return partitions, {each: place_journal(draft, each) for each in (partitions.partitions if partitions else [HOME])}
 
 
-def update_draft(draft: Path, erased_ids: Iterable[str], environment: Environment, actor: str) -> None:
+def update_draft(draft: Path, erasures: PastErasures, environment: Environment, actor: str) -> None:
     """Give the partitions of a draft all records of their home, and erase these items wherever they have content."""
-    ids, (_, *partitions) = set(erased_ids), list_draft(draft)[1].values()
+    ids, (_, *partitions) = set(erasures.ids), list_draft(draft)[1].values()
     for directory in partitions:
         copy_home(draft, directory, environment)
         with read_index(directory) as index:  # Its backup may have lost a copy's content before that of the home did.
             ids.update(id_ for (id_,) in index.db.execute(_BLANK_ITEMS))
-    repeat_erasures(draft, sorted(ids), environment, actor)
+    erasures = erasures._replace(ids=sorted(ids))
+    repeat_erasures(draft, erasures, environment, actor)
     for directory in partitions:
         copy_home(draft, directory, environment)
-        repeat_erasures(directory, sorted(ids), environment, actor)
+        repeat_erasures(directory, erasures, environment, actor)
 
 
 def copy_home(home: Path, partition: Path, environment: Environment) -> None:

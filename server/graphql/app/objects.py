@@ -244,9 +244,8 @@ class ApiClasses(InputClasses):
 
         def resolve(root: Any) -> Any:
             if not constraint.accepts(value := read(root.state)):
-                message = (
-                    f"`{type_.name}.{field.name}` was no `{field.type}` in this version, which is older than its type"
-                )
+                cause = "which is older than its type, or has lost the value by an erasure"
+                message = f"`{type_.name}.{field.name}` was no `{field.type}` in this version, {cause}"
                 raise RefusalError(conflict(TYPE_VIOLATION, message, "", "read such versions with MemQL"))
             return to_output(field.type, value)
 

@@ -147,6 +147,7 @@ def sign_receipt(
         ids=payload.ids,
         complete=payload.remaining.is_empty,
         retained_items=sum(each.count for each in counts if each.outcome is ErasureOutcome.RETAINED),
+        retained_ids=payload.remaining.retained_ids or (),  # A node of an earlier release has none.
         purged=payload.purged,
         unpurged_places=payload.unpurged_places if has_waited else None,
     )

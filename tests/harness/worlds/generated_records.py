@@ -81,6 +81,7 @@ EVENTS: st.SearchStrategy[Event] = st.one_of(
     st.builds(ItemRetired, st.text(), NUMBERS, NUMBERS, NUMBERS, st.text()),
     st.builds(ItemErased, st.text(), NUMBERS, st.lists(NUMBERS, max_size=3).map(tuple)),
     st.builds(VersionsErased, st.text(), NUMBERS, st.just((3, 4)), st.just((1,))),
+    st.builds(VersionsErased, st.text(), NUMBERS, st.just((3,)), st.just((1,)), st.just((("a", 0, 0), ("b", 2, 1)))),
     st.builds(RelationsErased, st.lists(NUMBERS, max_size=3).map(tuple), st.just((1, 2))),
     st.builds(
         RelationRecorded, st.text(), NUMBERS, NUMBERS, NUMBERS, NUMBERS, st.just("ABOUT"), NUMBERS, NUMBERS,

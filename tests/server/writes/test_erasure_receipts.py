@@ -31,8 +31,9 @@ async def test_purge_is_stated_only_when_it_is_certain(caller):
     assert await find_purge() == (False, ["evidence"])
 
 
-async def test_source_that_stays_is_counted(caller):
+async def test_source_that_stays_is_named(caller):
     source, copy = [(await caller.do("remember", text="Quibble"))["ids"][0] for _ in range(2)]
     await caller.do("link", kind="DERIVED_FROM", source={"id": copy}, target={"id": source})
     claims = await erase(caller, selection={"ids": [copy]})
     assert (claims["ids"], claims["complete"], claims["retained_items"]) == ([copy], True, 1)
+    assert claims["retained_ids"] == [source]

@@ -59,7 +59,9 @@ def items(first: int, texts: Sequence[str]) -> list[ItemRecorded]:
 
 
 def open_index(folder: Path, commit_documents: int = 1_000, tenant: str = "t") -> TextIndex:
-    store = TextIndex(folder, tenant=tenant, limits=Limits(text_commit_documents=commit_documents))
+    store = TextIndex(
+        folder, tenant=tenant, limits=Limits(text_commit_documents=commit_documents), read_versions=lambda _: ()
+    )
     store.load()
     return store
 
@@ -497,7 +499,7 @@ def test_damaged_file_invalidates_the_index(tmp_path: Path) -> None:
 def test_unchecked_files_are_not_sealed(tmp_path: Path) -> None:
     create_index(tmp_path, item(1, "amber")).close()
     seal = (tmp_path / "text.seal").read_bytes()
-    TextIndex(tmp_path, tenant="t", limits=Limits()).close()
+    TextIndex(tmp_path, tenant="t", limits=Limits(), read_versions=lambda _: ()).close()
     assert (tmp_path / "text.seal").read_bytes() == seal
 
 

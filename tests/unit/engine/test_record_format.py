@@ -9,6 +9,7 @@ from hypothesis import strategies as st
 
 from engine.model.erased_content import ErasedContent, erase_frames
 from engine.model.record_format import (
+    COMMON_RECORD_VERSION,
     GENESIS,
     RECORD_VERSION,
     Record,
@@ -66,7 +67,7 @@ def test_older_record_is_upgraded_when_it_is_read() -> None:
     def upgrade(header: dict[str, object]) -> dict[str, object]:
         return header | {"actor": f"renamed {header['actor']}"}
 
-    record = decode_record(stored_record, {RECORD_VERSION: upgrade}, RECORD_VERSION + 1)
+    record = decode_record(stored_record, {COMMON_RECORD_VERSION: upgrade}, COMMON_RECORD_VERSION + 1)
     assert isinstance(record, Record)
     assert record.actor == "renamed usr_me"
 

@@ -74,10 +74,10 @@ class ColumnFiles:
             path.unlink(missing_ok=True)
 
     def identify(self, versions: range) -> list[object]:
-        """Return what tells these versions from all others, and changes if one is erased. After a loss, new versions
-        may have the dense ids of lost ones, but not their positions."""
+        """Return what tells these versions from all others, and changes if one loses content. After a loss, new
+        versions may have the dense ids of lost ones, but not their positions."""
         last_position = int(self._columns.column("born")[versions[-1]])
-        return [_FORMAT, self._tenant, versions.start, last_position, self._columns.count_erased(versions)]
+        return [_FORMAT, self._tenant, versions.start, last_position, self._columns.count_removals(versions)]
 
     def list_outdated(self) -> list[range]:
         """Return the versions of each segment that is missing or lacks some of them."""

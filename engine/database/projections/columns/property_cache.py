@@ -48,8 +48,9 @@ class PropertyColumns:
         self._requested_rows: LRUCache[str, int] = LRUCache(_MAX_COUNTED_NAMES)
         self._too_large: set[str] = set()
         self._erased_count = len(columns.erased_dense_ids)
-        self._announced_count = self._erased_count
-        """The erased versions that `discard_erased` has reported. A reader may remove their values sooner."""
+        self._reduced_count = len(columns.reduced_versions)
+        self._announced_count = self._erased_count + self._reduced_count
+        """The removals that `discard_erased` has reported. A reader may remove their values sooner."""
         self._lock = threading.Lock()
         self._labels = PropertyColumn(LABELS)
         self._labels_erased_count = self._erased_count
@@ -116,9 +117,10 @@ class PropertyColumns:
     def discard_erased(self) -> bool:
         """Remove the values of erased items, so that their texts do not stay in memory or on disk. Called after
         every commit. Return whether something was erased."""
-        if self._announced_count == len(self._columns.erased_dense_ids):
+        count = len(self._columns.erased_dense_ids) + len(self._columns.reduced_versions)
+        if self._announced_count == count:
             return False
-        self._announced_count = len(self._columns.erased_dense_ids)
+        self._announced_count = count
 
         with self._lock:
             self._discard_if_erased()
@@ -134,6 +136,12 @@ class PropertyColumns:
             self._labels = self._labels.without(self._columns.column("erased"))
 
     def _discard_if_erased(self) -> None:
+        # Only the index tells what is left of a reduced version. The files of all other segments stay.
+        if self._reduced_count != len(self._columns.reduced_versions):
+            self._reduced_count = len(self._columns.reduced_versions)
+            for name in self._cache.keys() - {IDS}:
+                del self._cache[name]
+
         if self._erased_count != len(self._columns.erased_dense_ids):
             self._erased_count = len(self._columns.erased_dense_ids)
             for name in self._cache.keys() - {IDS}:

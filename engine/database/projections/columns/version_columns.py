@@ -19,6 +19,7 @@ from engine.database.journal.item_index import ItemIndex, author_of
 from engine.database.journal.journal import JournalError
 from engine.database.projections.columns.array_file import Arrays, capacity_for
 from engine.database.projections.columns.grouped_rows import GroupedRows
+from engine.model.erased_content import REDUCTIONS_STATE, count_reductions
 from engine.model.events import ItemErased, ItemRecorded, ItemRetired, StateFolded, VersionsErased
 from engine.model.local_time import MAX_CLOCK_SKEW
 from engine.model.principal import CONSOLIDATION_ID
@@ -181,6 +182,8 @@ class Columns:
         self.author_codes = set(np.flatnonzero(np.bincount(self.column("author"))).tolist()) - {0}
         """All authors that items ever had. Copy it before iterating: the committer's thread adds to it."""
         self.state = index.state_values() if state is None else state
+        self.reduced_versions = self._list_reductions()
+        """The versions that have lost single values, ascending, each once for every erasure that has reduced it."""
         columns = self._columns  # A reference to `self` would be a cycle.
         self.by_audience = GroupedRows(
             lambda rows: np.where(columns["domain"][rows] == ORGANIZATION_CODE, SHARED_AUDIENCE, columns["owner"][rows])
@@ -310,16 +313,21 @@ class Columns:
         if record.item_events:
             self._append_versions(record.item_events, record)
         erasures: list[ItemErased | VersionsErased] = []
+        reductions: list[VersionsErased] = []
         for event in record.other_events:
             match event:
                 case ItemRetired():
                     self._columns["died"][event.dense] = record.position
+                case VersionsErased() if event.values:
+                    reductions.append(event)
                 case ItemErased() | VersionsErased():
                     erasures.append(event)
                 case StateFolded():
                     self._apply_state(event)
         if erasures:
             self._erase_items(erasures)
+        if reductions:
+            self._reduce_versions(reductions)
         self.erasure_count += record.erases_content
         self.position = record.position
 
@@ -384,10 +392,24 @@ class Columns:
                 del codes[names.pop(code)]
             self.names, self.codes = names, codes
 
-    def count_erased(self, versions: range) -> int:
-        """Return how many of these consecutive versions are erased, without reading their rows."""
-        first, end = np.searchsorted(self._erased_versions, [versions.start, versions.stop]).tolist()
-        return int(end - first)
+    def _reduce_versions(self, events: Sequence[VersionsErased]) -> None:
+        for event in events:
+            self._apply_state(count_reductions(event))
+            self.owner_erasures[int(self._columns["owner"][event.root])] = self.erasure_count + 1
+        self.reduced_versions = self._list_reductions()
+
+    def _list_reductions(self) -> Numbers:
+        counts = self.state.get(REDUCTIONS_STATE, {})
+        return np.array([dense for dense in sorted(counts) for _ in range(int(counts[dense]))], np.int64)
+
+    def is_reduced(self, dense: int) -> bool:
+        """Return whether an erasure has removed single values from a version."""
+        return dense in self.state.get(REDUCTIONS_STATE, {})
+
+    def count_removals(self, versions: range = range(NEVER)) -> int:
+        """Return how often one of these consecutive versions was erased or reduced, without reading their rows."""
+        bounds = [versions.start, versions.stop]
+        return sum(int(np.ptp(each.searchsorted(bounds))) for each in (self._erased_versions, self.reduced_versions))
 
     def remove_erased(self, mask: Mask) -> Mask:
         """Return the mask without erased versions: itself if it has none."""

@@ -16,7 +16,7 @@ document, and any of the words may match.
 
 import shutil
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence, Set
 from contextlib import contextmanager
 from functools import cache
 from pathlib import Path
@@ -65,10 +65,12 @@ from engine.model.events import (
     ItemRecorded,
     KindDeclared,
     TypesDeclared,
+    Vector,
     VersionsErased,
     apply_declaration,
 )
 from engine.model.record_format import Record
+from engine.model.state import ItemState
 from engine.text.passages import PASSAGE_TOKENS, Span, estimate_tokens, split_passages
 from memql.catalog.catalog import Catalog
 from memql.catalog.kinds import Kind
@@ -85,8 +87,11 @@ _USUAL_MATCHES = 100
 PURGE_STEP_SECONDS = 0.02
 """Time for which a step of a purge waits for the rewrite of a segment, and new texts wait for the step."""
 
+type VersionReader = Callable[[Sequence[int]], Iterable[ItemState]]
+"""Returns versions by their dense ids, as the journal has them now."""
 
-def searchable_text(catalog: Catalog, item: ItemRecorded) -> str:
+
+def searchable_text(catalog: Catalog, item: ItemRecorded | ItemState) -> str:
     """Return the text by which an item is found."""
     properties = item.properties
     text = catalog.text_of(item.kind, properties)
@@ -98,10 +103,10 @@ def searchable_text(catalog: Catalog, item: ItemRecorded) -> str:
     return text
 
 
-def _passages(item: ItemRecorded, text: str) -> Sequence[Span]:
+def _passages(vector: Vector | None, text: str) -> Sequence[Span]:
     """Return the passages of the searchable text of an item: those of its embedding, so that the scores of both can be
     added, or of this module if there are none."""
-    embedded = item.vector.split_sentences()[0].passages if item.vector else ()
+    embedded = vector.split_sentences()[0].passages if vector else ()
     if not embedded:
         return split_passages(text, PASSAGE_TOKENS, estimate_tokens)
     *passages, (last_start, _) = embedded
@@ -129,7 +134,8 @@ class TextIndex(Projection):
     name = "texts"
     has_files = True
 
-    def __init__(self, folder: Path, *, tenant: str, limits: Limits) -> None:
+    def __init__(self, folder: Path, *, tenant: str, limits: Limits, read_versions: VersionReader) -> None:
+        self._read_versions = read_versions
         self._folder = folder / "text"
         self._kinds_path = self._folder / "kinds.json"
         self._skipped_labels_path = self._folder / "skipped_labels.json"
@@ -236,7 +242,9 @@ class TextIndex(Projection):
                 continue
             # Items come between the other events, since a declaration holds for those after it.
             for event in record.events if record.item_events else record.other_events:
-                audience = self._add_item(event) if isinstance(event, ItemRecorded) else self._add_event(event)
+                audience = (
+                    self._add_item(event, event.vector) if isinstance(event, ItemRecorded) else self._add_event(event)
+                )
                 if audience is not None and audience not in self._pending_since:
                     self._pending_since[audience] = record.position
             # Commit only between records: after a seal within a record, the rest of it would be applied twice.
@@ -249,7 +257,7 @@ class TextIndex(Projection):
         if not self._pending_since:
             self.position = self._applied_position
 
-    def _add_item(self, item: ItemRecorded) -> int | None:
+    def _add_item(self, item: ItemRecorded | ItemState, vector: Vector | None) -> int | None:
         """Buffer the documents of a version. Return their audience, if there are any."""
         if self._skipped_labels and self._is_skipped(item):
             return None
@@ -259,10 +267,10 @@ class TextIndex(Projection):
 
         audience = SHARED if item.domain == "organization" else audience_of(item.owner)
         is_section = item.properties.get("role") == DOCUMENT_ROLE and item.kind in ("Event", "Memory")
-        if item.vector is None and len(text) <= PASSAGE_TOKENS:  # Most rows of a load.
+        if vector is None and len(text) <= PASSAGE_TOKENS:  # Most rows of a load.
             self._pending_documents.append(Passage(item.dense, item.root, audience, 0, text, is_section))
         else:
-            for start, end in _passages(item, text):
+            for start, end in _passages(vector, text):
                 passage = Passage(item.dense, item.root, audience, start, text[start:end], is_section)
                 self._pending_documents.append(passage)
         self._pending_characters += len(text)
@@ -274,7 +282,7 @@ class TextIndex(Projection):
             self._erased_roots.add(event.root)
             return SHARED
         if isinstance(event, VersionsErased):
-            self._erased_versions.update(event.versions)
+            self._erase_versions(event)
             return SHARED
         if isinstance(event, KindDeclared):
             self._catalog = apply_declaration(self._catalog, event)
@@ -282,7 +290,21 @@ class TextIndex(Projection):
             self._skipped_labels = event.constraints.labels_without_words
         return None
 
-    def _is_skipped(self, item: ItemRecorded) -> bool:
+    def _erase_versions(self, event: VersionsErased) -> None:
+        """Delete the documents of versions, and buffer new ones for what is left of them."""
+        self._erased_versions.update(event.versions)
+        self._pending_documents = [each for each in self._pending_documents if each.dense not in event.versions]
+        if not event.values:
+            return
+
+        # Its end would delete the new documents with the old ones. The purge begins it again.
+        if self._rewrite:
+            self._rewrite.discard()
+            self._rewrite = None
+        for version in self._read_versions(event.versions):
+            self._add_item(version, None)
+
+    def _is_skipped(self, item: ItemRecorded | ItemState) -> bool:
         return not self._skipped_labels.isdisjoint((item.kind, *item.labels)) and self._catalog.is_own_kind(item.kind)
 
     def settle(self) -> None:
@@ -294,11 +316,7 @@ class TextIndex(Projection):
         """Delete the erased documents and write the pending ones."""
         with self._write() as (writer, sizes):
             self._delete_erased(writer, sizes)
-            passages = (
-                passage
-                for passage in self._pending_documents
-                if passage.root not in self._erased_roots and passage.dense not in self._erased_versions
-            )
+            passages = (passage for passage in self._pending_documents if passage.root not in self._erased_roots)
             # All are created first: one by one, each would wake Tantivy's thread.
             documents, added = create_documents(passages)
             for document in documents:

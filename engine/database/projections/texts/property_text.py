@@ -67,7 +67,7 @@ class PropertyTextIndex:
 
     def __init__(self, limits: Limits) -> None:
         self._cache: LRUCache[KindProperty, _Postings] = LRUCache(limits.named_words, attrgetter("word_count"))
-        self._erased_count = 0
+        self._removal_count = 0
         self._lock = threading.Lock()
 
     def scores(
@@ -99,10 +99,10 @@ class PropertyTextIndex:
     ) -> _Postings:
         """Return the postings of that property for all versions in the scope."""
         columns = scope.columns
-        if len(columns.erased_dense_ids) != self._erased_count:
+        if (removal_count := columns.count_removals()) != self._removal_count:
             # Erased words must not stay in memory. Erasures are rare, and reading again is fast.
             self._cache.clear()
-            self._erased_count = len(columns.erased_dense_ids)
+            self._removal_count = removal_count
         postings = self._cache.setdefault(kind_property, _Postings())
         kind, name = kind_property
         first = postings.last_dense + 1

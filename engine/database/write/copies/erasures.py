@@ -1,5 +1,6 @@
 """Repeat an erasure of the home in a partition, whose private items may quote what it erases."""
 
+from collections import defaultdict
 from collections.abc import Sequence, Set
 from dataclasses import replace
 
@@ -13,7 +14,9 @@ from engine.database.write.erasure.decision import create_events
 from engine.database.write.erasure.plan import ReducedItem
 from engine.database.write.erasure.planner import plan_consequences
 from engine.database.write.erasure.stored_items import StoredItems
+from engine.model.erased_content import remove_values
 from engine.model.events import Event, ItemErased, RelationsErased, VersionsErased
+from engine.model.state import ItemState
 
 
 def complete_erasure(view: DecisionView, data: StoredItems, events: Sequence[Event]) -> list[Event]:
@@ -21,7 +24,10 @@ def complete_erasure(view: DecisionView, data: StoredItems, events: Sequence[Eve
     what private items have taken from it. `view` is the state before them."""
     result = StagedView(view, events)
     roots = np.array([event.root for event in events if isinstance(event, ItemErased)], np.int64)
-    reduced = [_describe_reduction(result, data, event) for event in events if isinstance(event, VersionsErased)]
+    by_root: defaultdict[int, list[VersionsErased]] = defaultdict(list)
+    for event in (event for event in events if isinstance(event, VersionsErased)):
+        by_root[event.root].append(event)
+    reduced = [_describe_reduction(data, result.item_by_root(root), own) for root, own in by_root.items()]
     proposals = _find_accepted_proposals(data, {event.id for event in events if isinstance(event, ItemErased)})
     relations = np.array([root for it in events if isinstance(it, RelationsErased) for root in it.roots], np.int64)
 
@@ -46,10 +52,12 @@ def _find_accepted_proposals(data: StoredItems, ids: Set[str]) -> Numbers:
     return np.array([root for root, it in results.items() if isinstance(it, list) and ids & {*map(str, it)}], np.int64)
 
 
-def _describe_reduction(result: DecisionView, data: StoredItems, event: VersionsErased) -> ReducedItem:
-    """Return what an item of the home loses, from its erased versions and the one that it has afterwards."""
-    item = result.item_by_root(event.root)
-    versions = data.index.items(event.versions).values()
-    erased_values = {text for version in versions for text in list_texts(version.properties.values())}
-    lost_values = tuple(sorted(erased_values - set(list_texts(item.properties.values()))))
-    return ReducedItem(item, event.versions, lost_values, item.properties, item.labels, item.root)
+def _describe_reduction(data: StoredItems, item: ItemState, events: Sequence[VersionsErased]) -> ReducedItem:
+    """Return what an item of the home loses by these events. `item` is the version that it has afterwards."""
+    lost_values: set[str] = set()
+    for event in events:
+        for version in data.index.items(event.versions).values():
+            remaining = remove_values(version.properties, event.values) if event.values else item.properties
+            for name, value in version.properties.items():
+                lost_values |= set(list_texts([value])) - set(list_texts([remaining.get(name)]))
+    return ReducedItem(item, (), tuple(sorted(lost_values)), item.properties, item.labels, item.root)

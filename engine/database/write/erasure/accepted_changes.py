@@ -5,20 +5,23 @@ would do finished work again. So do other changes, such as a merge of entities, 
 """
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from datetime import datetime
 from typing import NamedTuple
 
 import numpy as np
 
 from engine.database.projections.columns.version_columns import Mask, Numbers
-from engine.database.write.erasure.plan import ReducedItem
+from engine.database.write.erasure.plan import ReducedItem, removes_any
 from engine.database.write.erasure.stored_items import ACCEPTANCE_COMMAND, STATEMENT_COMMAND, StoredItems
 from engine.model.commands import ReviseItem
-from engine.model.events import ItemRecorded
+from engine.model.events import REASON_PLACE, ItemRecorded, ValuePlace
 from engine.model.state import ItemState
 from memql.catalog.kinds import WORK_KINDS
 from memql.types.values import Value, iso, micros, parse_instant
+
+_NEEDED = ("title",)
+"""No version of a goal or task can be read without these properties."""
 
 
 class AcceptedChange(NamedTuple):
@@ -56,18 +59,35 @@ def reduce_work(data: StoredItems, changes: Iterable[AcceptedChange]) -> Iterato
         if not lost:
             continue
         newest = versions[-1]
-        properties = {
-            name: next(each.properties.get(name) for each in reversed(versions) if (each.dense, name) not in lost)
-            for name in newest.properties
-        }
+        properties = {name: _find_remaining_value(data, versions, name, lost) for name in newest.properties}
+
+        places: dict[int, tuple[ValuePlace, ...]] = {}
+        for dense, name in lost:
+            places[dense] = (*places.get(dense, ()), (name, 0, 0))
+        for dense in places.keys() & {change.version.dense for change in own_changes}:
+            places[dense] += (REASON_PLACE,)
+        emptied = sorted(dense for dense, own in places.items() if removes_any(own, _NEEDED))
+
         yield ReducedItem(
             newest,
-            tuple(sorted({dense for dense, _ in lost})),
+            tuple(emptied),
             tuple(sorted({iso(micros(it)) if isinstance(it, datetime) else str(it) for it in lost.values()})),
             {name: value for name, value in properties.items() if value is not None},
             newest.labels,
             own_changes[0].proposal.root,
+            {dense: own for dense, own in places.items() if dense not in emptied},
         )
+
+
+def _find_remaining_value(
+    data: StoredItems, versions: Sequence[ItemState], name: str, lost: Container[tuple[int, str]]
+) -> Value:
+    """Return the last value of a property that isn't erased. A version that was reduced before may have had one."""
+    for version in reversed(versions):
+        was_erased = name not in version.properties and data.columns.is_reduced(version.dense)
+        if (version.dense, name) not in lost and not was_erased:
+            return version.properties.get(name)
+    return None
 
 
 def _find_lost_values(versions: Sequence[ItemState], change: AcceptedChange) -> Iterator[tuple[tuple[int, str], Value]]:
@@ -95,7 +115,10 @@ def outlasts_erasure(data: StoredItems, change: AcceptedChange, reduced: Mapping
     if version.kind == "Fact" and version.by:  # It continues once its successor is gone.
         return False
     reduction = reduced.get(version.root)
-    if version.kind not in WORK_KINDS or not (version.erased or (reduction and version.dense in reduction.versions)):
+    was_taken_back = version.erased or data.columns.is_reduced(version.dense)
+    if version.kind not in WORK_KINDS or not (
+        was_taken_back or (reduction and reduction.changes_version(version.dense))
+    ):
         return True
     versions = [each for each in data.index.read_versions(version.root) if not each.erased]
     statuses = [each.properties.get("status") for each in versions if each.dense < version.dense]

@@ -25,6 +25,7 @@ from engine.model.events import (
     RelationRetired,
     RelationsErased,
     StateFolded,
+    ValuePlace,
     VersionsErased,
 )
 from engine.model.principal import RETENTION_ID, Principal
@@ -33,6 +34,7 @@ from engine.model.state import ItemState
 from engine.model.tombstones import (
     CONTENT_STATE,
     EARLIER_LIFE_STATE,
+    ECHO_STATE,
     FICTIONAL_STATE,
     IDENTITY_STATE,
     KEPT_OUT_STATE,
@@ -54,7 +56,8 @@ def decide_erasure(view: DecisionView, data: StoredItems, command: EraseItem, re
     erasure. Without events, there was nothing left to erase. Raise `RefusedError` if it is refused."""
     principal = request.principal
     check_reason(view, command.reason)
-    plan = plan_erasure(data, command, principal, view.limits.erased_items)
+    echoes = {root: Retention("source", origin) for root, origin in request.echoes.items()}
+    plan = plan_erasure(data, command, principal, view.limits.erased_items, echoes)
     events = list(create_events(view, data, plan, command.reason or ""))
     removed, memories, kept = remove_statements(view, events, request.removals, principal)
     events += removed
@@ -64,7 +67,7 @@ def decide_erasure(view: DecisionView, data: StoredItems, command: EraseItem, re
     if not plan.erased:
         _check_selection(data, command, principal, plan)
 
-    events += _create_tombstones(data, command, plan, request.withheld)
+    events += _create_tombstones(data, command, plan, request)
     retained = {each.item.root: Retention(each.cause, each.origin) for each in plan.retained}
     return Decision(tuple(events), plan.list_ids(principal), retained=retained)
 
@@ -112,10 +115,7 @@ def create_events(view: DecisionView, data: StoredItems, plan: ErasurePlan, reas
         if reduced.needs_new_version:
             yield _create_version(view, reduced, next_dense, reason)
             next_dense += 1
-        positions = {data.position_of(dense) for dense in reduced.versions}
-        if reduced.item.kind != "Entity":  # Later records may have added its vectors.
-            positions.update(view.content_positions(reduced.item.root))
-        yield VersionsErased(reduced.item.id, reduced.item.root, reduced.versions, tuple(sorted(positions)))
+        yield from _erase_versions(view, data, reduced)
     erased_roots = {erased_item.item.root for erased_item in plan.erased}
     sources, targets = data.current_relations(erased_roots, "SUPERSEDES")
     ended_roots = targets[np.isin(sources, list(erased_roots))].tolist()
@@ -130,6 +130,20 @@ def create_events(view: DecisionView, data: StoredItems, plan: ErasurePlan, reas
     roots = np.union1d(plan.relations, np.array(list(plan.written_relations), np.int64))
     if len(roots):
         yield RelationsErased(tuple(roots.tolist()), data.relation_positions(roots))
+
+
+def _erase_versions(view: DecisionView, data: StoredItems, reduced: ReducedItem) -> Iterator[VersionsErased]:
+    """Yield one event for the versions that lose everything, and one for each group that loses the same places."""
+    item = reduced.item
+    groups: defaultdict[tuple[ValuePlace, ...], list[int]] = defaultdict(list)
+    for dense in sorted([*reduced.versions, *reduced.places]):
+        groups[reduced.places.get(dense, ())].append(dense)
+
+    # Later records may have added its vectors.
+    other_positions = view.content_positions(item.root) if item.kind != "Entity" else ()
+    for places, versions in groups.items():
+        positions = {*map(data.position_of, versions), *other_positions}
+        yield VersionsErased(item.id, item.root, tuple(versions), tuple(sorted(positions)), places)
 
 
 def _shorten_facts(
@@ -161,7 +175,7 @@ def _create_version(view: DecisionView, reduced: ReducedItem, dense: int, reason
 
 
 def _create_tombstones(
-    data: StoredItems, command: EraseItem, plan: ErasurePlan, withheld: Sequence[int]
+    data: StoredItems, command: EraseItem, plan: ErasurePlan, request: CommandRequest
 ) -> Sequence[StateFolded]:
     """Return the event that records the tombstones, if there are any. An owner who is erased begins anew."""
     values: defaultdict[str, dict[int, float]] = defaultdict(dict)
@@ -171,8 +185,11 @@ def _create_tombstones(
             values[name][root] = 0.0
     for name, root, value in () if command.owner else _record_marks(data, plan):
         values[name][root] = value
-    for root in withheld if plan.erased else ():
+    for root in request.withheld if plan.erased else ():
         values[WITHHELD_STATE][root] = 1.0
+    repeated_items = data.items(set(request.echoes.values()))
+    for root, origin in request.echoes.items() if plan.erased else ():
+        values[ECHO_STATE][root] = digest_id(repeated_items[origin])
     for root in plan.marked if plan.erased else ():
         values[LEFT_STATE][root] = 1.0
     for root, later in _find_successors(data, plan).items():

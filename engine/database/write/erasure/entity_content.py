@@ -12,9 +12,10 @@ import orjson
 
 from engine.database.projections.columns.version_columns import Mask
 from engine.database.write.erasure.origins import find_origins
-from engine.database.write.erasure.plan import ReducedItem
+from engine.database.write.erasure.plan import ReducedItem, locate_values, removes_any
 from engine.database.write.erasure.stored_items import StoredItems, remaining_roots
 from engine.model.commands import SupersedeItem
+from engine.model.events import REASON_PLACE, ValuePlace
 from engine.model.principal import CONSOLIDATION_ID
 from engine.model.state import ItemState
 from engine.text.analyzer import compose, fold, whole_words_pattern
@@ -45,6 +46,7 @@ def reduce_entity(
     """
     lost_values: set[EntityValue] = set()
     previous_values: set[EntityValue] = set()
+    told_versions: set[int] = set()
     for version in versions:
         if version.erased:
             continue
@@ -52,6 +54,7 @@ def reduce_entity(
         for value in values - previous_values:
             if value[0] in affected_properties:
                 lost_values.add(value)
+                told_versions.add(version.dense)
             elif value in lost_values and not is_restored(version):
                 lost_values.discard(value)
         previous_values = values
@@ -63,15 +66,25 @@ def reduce_entity(
         lost_values = {
             (name, text) for name, text in lost_values if name not in QUOTING_PROPERTIES or text not in remaining_names
         }
-    affected_versions = tuple(version.dense for version in versions if not lost_values.isdisjoint(_values_of(version)))
+    affected_versions = [version for version in versions if not lost_values.isdisjoint(_values_of(version))]
     if not affected_versions:
         return None
+
+    emptied: list[int] = []
+    places: dict[int, tuple[ValuePlace, ...]] = {}
+    for version in affected_versions:
+        own = locate_values(version, lambda name, member: (name, _as_text(member)) in lost_values)
+        if removes_any(own, ["name"]) or any(("labels", label) in lost_values for label in version.labels):
+            emptied.append(version.dense)
+        else:
+            places[version.dense] = (*own, REASON_PLACE) if version.dense in told_versions else own
     return ReducedItem(
         newest,
-        affected_versions,
+        tuple(emptied),
         tuple(sorted({text for name, text in lost_values if name != "external_key"})),
         _remaining_properties(newest, lost_values),
         tuple(label for label in newest.labels if ("labels", label) not in lost_values),
+        places=places,
     )
 
 

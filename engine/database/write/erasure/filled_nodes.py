@@ -2,15 +2,16 @@
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
+from functools import partial
 from itertools import takewhile
 
 import numpy as np
 
 from engine.database.projections.columns.version_columns import Mask, Numbers, isin_codes
-from engine.database.write.erasure.plan import ReducedItem
+from engine.database.write.erasure.plan import ReducedItem, locate_values, removes_any
 from engine.database.write.erasure.stored_items import StoredItems
 from engine.model.claims import APPLIED, OBJECT, SUBJECT, Claim, derive_values, has_property, is_claim, read_claim
-from engine.model.commands import EraseItem
+from engine.model.commands import EraseItem, Undo
 from engine.model.permissions import find_types, may_delete
 from engine.model.principal import CONSOLIDATION_ID, Principal
 from engine.model.state import NEVER, ItemState
@@ -20,11 +21,14 @@ from memql.catalog.kinds import CLAIM_KIND
 from memql.types.comparison import as_text
 from memql.types.values import Value
 
+type _Value = tuple[str, Value]
+"""The name of a property, and its value or one of its members."""
+
 
 @dataclass(slots=True)
 class NodeLoss:
-    """What one node loses. It keeps the name and the required values of the erased claims in `kept_claims`, since
-    people use it, or since a rule protects it.
+    """What one node loses. It keeps the values of the erased claims in `kept_claims`: its name and its required values,
+    since people use it or a rule protects it, and those that a person has set too.
 
     `former_values` are those of the erased claims if an earlier erasure has emptied versions of the node. No version
     may have them any more, but an answer may have read them before.
@@ -132,29 +136,72 @@ class _NodeEraser:
         has_lost_reason = any(map(self._is_lost, self._ever_applied)) and not remaining
         if (missing or has_lost_reason) and self._is_untouched() and may_delete(self._data.catalog, principal, node):
             loss.is_erased = True  # If claims remain, they give a new node.
-        elif node.retired and _has_any(node, lost):
-            loss.is_erased = True  # A deleted node gets no new version.
         else:
-            kept = [(name, value) for name, value in lost if name in missing and node.properties[name] == value]
-            telling = (claim for claim in self._ever_applied if any(each in kept for each in _list_values([claim])))
-            loss.kept_claims = [claim.item.root for claim in telling if self._is_lost(claim)]
-
-            lost = [value for value in lost if value not in kept]
-            properties |= {name: node.properties[name] for name in missing}
-            versions = {version.dense for version in self._versions if _has_any(version, lost)}
-            if properties != node.properties and not node.retired:  # A value may return, since its end is erased.
-                versions.add(node.dense)
-            if versions:
-                texts = _to_texts(lost)
-                loss.reduction = ReducedItem(node, tuple(sorted(versions)), texts, properties, node.labels, origin)
+            # Nobody uses a deleted node any more, so it can do without its required values.
+            kept = {} if node.retired else {name: node.properties[name] for name in missing}
+            lost = [(name, value) for name, value in lost if name not in kept or kept[name] != value]
+            self._plan_reduction(loss, lost, properties | kept)
 
         if any(version.erased for version in self._versions):
             loss.former_values = _to_texts(lost)
         return loss
 
+    def _plan_reduction(self, loss: NodeLoss, lost: Sequence[_Value], properties: dict[str, Value]) -> None:
+        """Add to a loss what the versions of its node lose, and the claims whose values stay in any of them."""
+        node = loss.node
+        needed = self._list_needed()
+        told = [(value, self._find_told_versions(value)) for value in lost]
+
+        def is_told(version: ItemState, name: str, member: Value) -> bool:
+            return any(value == (name, member) and version.dense in versions for value, versions in told)
+
+        places = {it.dense: locate_values(it, partial(is_told, it), needed) for it in self._versions}
+        places = {dense: own for dense, own in places.items() if own}
+
+        # Without a value that it needs, the node would not have existed, unless people had written it by then.
+        touched_at = self._find_first_touch(self._data.relation_rows([self._root]))
+        emptied = [
+            version.dense
+            for version in self._versions
+            if removes_any(places.get(version.dense, ()), needed if version.died <= touched_at else ())
+        ]
+        if node.retired and node.dense in emptied:
+            loss.is_erased = True
+            return
+
+        places = {dense: own for dense, own in places.items() if dense not in emptied}
+        reduction = ReducedItem(node, tuple(emptied), _to_texts(lost), properties, node.labels, loss.origin, places)
+        if emptied or places or reduction.needs_new_version:  # A value may return, since its end is erased.
+            loss.reduction = reduction
+
+        remaining = [it for it in self._versions if it.dense not in emptied]
+        supported = _list_values([claim for claim in self._applied if not self._is_lost(claim)])
+        for claim in filter(self._is_lost, self._ever_applied):
+            for value in (value for value in _list_values([claim]) if value not in supported):
+                if any(_has_any(version, [value]) and not is_told(version, *value) for version in remaining):
+                    loss.kept_claims.append(claim.item.root)
+
     # Values
 
-    def _find_lost_values(self) -> list[tuple[str, Value]]:
+    def _find_told_versions(self, value: _Value) -> set[int]:
+        """Return the versions that have a value from a text. The others have it since a person has set it."""
+        told: set[int] = set()
+        is_from_people = False
+        for previous, version in zip([None, *self._versions], self._versions, strict=False):
+            if not _has_any(version, [value]):
+                continue
+
+            if previous and previous.erased:  # Nothing tells any more whether that had it already.
+                is_from_people = False
+            elif not (previous and _has_any(previous, [value])):
+                record = self._data.record(version.born)
+                if record.command != Undo.__name__:  # A value that comes back keeps its origin.
+                    is_from_people = record.actor != CONSOLIDATION_ID and record.command != EraseItem.__name__
+            if not is_from_people:
+                told.add(version.dense)
+        return told
+
+    def _find_lost_values(self) -> list[_Value]:
         """Return the values that only erased claims have given."""
         kept = _list_values([claim for claim in self._applied if not self._is_lost(claim)])
         present = _list_values(self._applied)
@@ -165,7 +212,7 @@ class _NodeEraser:
             if value not in kept and (node.retired or value in present or not self._is_from_people(value))
         ]
 
-    def _is_from_people(self, value: tuple[str, Value]) -> bool:
+    def _is_from_people(self, value: _Value) -> bool:
         """Return whether the node has a value of no current claim because a person has given it."""
         holding = list(takewhile(lambda version: _has_any(version, [value]), reversed(self._versions)))
         if not holding or value[0] not in self._list_needed():
@@ -175,9 +222,7 @@ class _NodeEraser:
         record = self._data.record(holding[-1].born)
         return record.actor != CONSOLIDATION_ID and record.command != EraseItem.__name__
 
-    def _reduce(
-        self, node: ItemState, lost: Sequence[tuple[str, Value]], remaining: Sequence[Claim]
-    ) -> dict[str, Value]:
+    def _reduce(self, node: ItemState, lost: Sequence[_Value], remaining: Sequence[Claim]) -> dict[str, Value]:
         """Return the properties of the node as the remaining claims give them, apart from those of people."""
         before = derive_values(self._applied)
         after = derive_values(remaining)
@@ -202,14 +247,18 @@ class _NodeEraser:
 
     def _is_untouched(self) -> bool:
         """Return whether only texts have written the node and its relations to other nodes."""
+        return self._find_first_touch(self._data.current_relation_rows([self._root])) == NEVER
+
+    def _find_first_touch(self, rows: Numbers) -> int:
+        """Return the position at which people first wrote the node, or one of these relations if it leads to another
+        node; `NEVER` if they haven't."""
         data = self._data
-        rows = data.current_relation_rows([self._root])
         ends = np.stack([data.relation_column(name)[rows] for name in ("source", "target")])
         rows = rows[np.all([data.columns.are_of_kinds(end, data.catalog.list_own_kinds()) for end in ends], axis=0)]
 
         positions = np.union1d([version.born for version in self._versions], data.relation_column("born")[rows])
-        others = data.positions_of_others(positions, CONSOLIDATION_ID)
-        return all(data.record(position).command == EraseItem.__name__ for position in others)
+        others = sorted(data.positions_of_others(positions, CONSOLIDATION_ID))
+        return next((position for position in others if data.record(position).command != EraseItem.__name__), NEVER)
 
     # Relations
 
@@ -232,12 +281,12 @@ class _NodeEraser:
                 yield from np.setdiff1d(column("root")[rows], kept).tolist()
 
 
-def _list_values(claims: Sequence[Claim]) -> list[tuple[str, Value]]:
+def _list_values(claims: Sequence[Claim]) -> list[_Value]:
     statements = (claim.statement for claim in claims)
     return [(each.property, each.value) for each in statements if has_property(each) and not each.negated]
 
 
-def _to_texts(values: Sequence[tuple[str, Value]]) -> tuple[str, ...]:
+def _to_texts(values: Sequence[_Value]) -> tuple[str, ...]:
     return tuple(sorted({str(as_text(value)) for _, value in values}))
 
 
@@ -247,5 +296,5 @@ def _list_members(value: Value) -> list[Value]:
     return value if isinstance(value, list) else [value]
 
 
-def _has_any(version: ItemState, values: Sequence[tuple[str, Value]]) -> bool:
+def _has_any(version: ItemState, values: Sequence[_Value]) -> bool:
     return any(value in _list_members(version.properties.get(name)) for name, value in values)

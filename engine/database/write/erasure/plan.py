@@ -1,10 +1,11 @@
 """The plan of an erasure: what is removed, what is changed, and what stays although it was derived from it."""
 
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Container, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
 
 from engine.database.projections.columns.version_columns import Numbers
+from engine.model.events import ValuePlace
 from engine.model.principal import Principal
 from engine.model.retained_items import RetentionCause
 from engine.model.state import ItemState
@@ -29,8 +30,9 @@ class ErasedItem:
 @dataclass(frozen=True, slots=True)
 class ReducedItem:
     """An entity, goal, task or typed node that stays without what only erased texts said about it. `lost_values` are
-    these values. The content of `versions` is removed; if the newest is one of them, `properties` and `labels` become a
-    new version. `origin` is the root of an erased item to which it is related."""
+    these values. The versions in `places` lose only the values there, and those in `versions` all their content.
+    `properties` and `labels` are what it has afterwards. `origin` is the root of an erased item to which it is
+    related."""
 
     item: ItemState
     versions: tuple[int, ...]
@@ -38,10 +40,39 @@ class ReducedItem:
     properties: Mapping[str, Value]
     labels: tuple[str, ...]
     origin: int = 0
+    places: Mapping[int, tuple[ValuePlace, ...]] = field(default_factory=dict)
 
     @property
     def needs_new_version(self) -> bool:
-        return self.item.dense in self.versions
+        """Subscribers and the graph learn of the loss by that version. A deleted item can do without it."""
+        if self.item.dense in self.versions:
+            return True
+        is_changed = self.item.dense in self.places or self.properties != self.item.properties
+        return is_changed and not self.item.retired
+
+    def changes_version(self, dense: int) -> bool:
+        return dense in self.versions or dense in self.places
+
+
+def locate_values(
+    version: ItemState, is_lost: Callable[[str, Value], bool], lists: Container[str] = ()
+) -> tuple[ValuePlace, ...]:
+    """Return the places of the values and members for which `is_lost` holds, given the name of their property. A list
+    that loses all members is removed, unless it is one of `lists`."""
+    places: list[ValuePlace] = []
+    for name, value in version.properties.items():
+        members = value if isinstance(value, list) else [value]
+        indexes = [index for index, member in enumerate(members) if is_lost(name, member)]
+        if isinstance(value, list) and (len(indexes) < len(members) or name in lists):
+            places += ((name, len(members), index) for index in indexes)
+        elif indexes:
+            places.append((name, 0, 0))
+    return tuple(places)
+
+
+def removes_any(places: Iterable[ValuePlace], names: Container[str]) -> bool:
+    """Return whether a version loses one of these properties, or its external key, by which the index finds it."""
+    return any(not length and (name in names or name == "external_key") for name, length, _ in places)
 
 
 @dataclass(frozen=True, slots=True)

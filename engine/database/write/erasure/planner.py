@@ -38,6 +38,7 @@ from engine.database.write.erasure.filled_nodes import (
 from engine.database.write.erasure.origins import find_origins
 from engine.database.write.erasure.plan import ErasedItem, ErasurePlan, HomeErasure, ReducedItem, RetainedItem
 from engine.database.write.erasure.repetitions import (
+    find_marked_echoes,
     find_remaining_copies,
     find_restating_facts,
     find_unquoted_events,
@@ -72,8 +73,8 @@ def plan_erasure(
     If all of them were erased before, what is left of the derived items follows. Raise `RefusedError` if the principal
     may not erase an item that the command names.
 
-    `left` is what the command has just left by its own plan. That plan could still read the content, so this one names
-    all of it too.
+    `left` is what stays although this plan can't find it: echoes, which take an embedder, or what the command has just
+    left by its own plan, which could still read the content.
     """
     selection = select_items(data, command, principal)
     planner = _Planner(data, principal, selection)
@@ -92,6 +93,7 @@ def plan_erasure(
         planner.retain_team_nodes(roots)
     if (command.id or command.ids) and principal.id != RETENTION_ID:
         planner.retain_copies(roots)
+    planner.retain(find_marked_echoes(data, roots.tolist()))
     if command.owner:
         planner.retain_shared_nodes(sorted({*selection.spared, *find_user_traces(data, command.owner)}))
     planner.retain(left or {})
@@ -118,7 +120,7 @@ def plan_consequences(
 
 
 def plan_with_consequences(
-    data: StoredItems, command: EraseItem | None, principal: Principal, home: HomeErasure
+    data: StoredItems, command: EraseItem | None, principal: Principal, home: HomeErasure, left: Mapping[int, Retention]
 ) -> ErasurePlan:
     """Return, for a preview, the effects on a partition's items of a command, and of an erasure at home."""
     roots = np.array(list(data.index.item_roots(home.items).values()), np.int64)
@@ -126,7 +128,7 @@ def plan_with_consequences(
     losses = [ReducedItem(it, (), tuple(home.lost_values[it.id]), it.properties, it.labels, it.root) for it in copies]
     relations = np.array([each.root for each in map(data.index.relation, home.relations) if each], np.int64)
 
-    plans = [plan_erasure(data, command, principal)] if command else []
+    plans = [plan_erasure(data, command, principal, left=left)] if command else []
     plans.append(plan_consequences(data, roots, losses, relations))
     erased = {each.item.root: each for plan in reversed(plans) for each in plan.erased}
     gone = {*erased, *roots.tolist()}

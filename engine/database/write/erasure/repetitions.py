@@ -7,8 +7,16 @@ from collections.abc import Iterable, Iterator, Sequence
 from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.write.erasure.stored_items import StoredItems, remaining_roots
 from engine.model.documents import is_section
+from engine.model.retained_items import Retention
 from engine.model.state import ItemState
-from engine.model.tombstones import CONTENT_STATE, digest_stream, leaves_tombstone, take_fingerprint
+from engine.model.tombstones import (
+    CONTENT_STATE,
+    ECHO_STATE,
+    digest_id,
+    digest_stream,
+    leaves_tombstone,
+    take_fingerprint,
+)
 from engine.text.corrections import has_phrase
 from engine.text.speakers import is_by_product, is_from_person
 
@@ -48,6 +56,13 @@ def _find_in_turns(events: Sequence[ItemState], erased: Sequence[ItemState]) -> 
             origin = event.root if event.root in erased_roots else 0
         elif origin and is_by_product(event):
             yield event.root, origin
+
+
+def find_marked_echoes(data: StoredItems, roots: Iterable[int]) -> dict[int, Retention]:
+    """Return the messages that an erasure has marked for repeating one of these items."""
+    marks = data.columns.state.get(ECHO_STATE, {})
+    origins = {digest_id(item): root for root, item in data.items(roots).items()} if marks else {}
+    return {root: Retention("source", origins[mark]) for root, mark in marks.items() if mark in origins}
 
 
 def find_unquoted_events(data: StoredItems, roots: Numbers, is_erased: Mask) -> dict[int, int]:

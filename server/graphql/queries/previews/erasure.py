@@ -78,7 +78,7 @@ class ErasureReason(Enum):
         "not_permitted", "It belongs to others, or a rule protects it. An administrator can erase it."
     )
     SOURCE = member(
-        "source", "A selected item was derived from it, or has replaced it, or it may repeat a selected message."
+        "source", "A selected item was derived from it, or has replaced it, or it may repeat a selected item."
     )
 
 
@@ -108,6 +108,9 @@ class ErasurePreview:
         description="The effects on items, and on relations between items that stay: the selected items first, then "
         "what follows from them. At most `first`. Relations of erased items are erased too, and not listed.",
         directives=[Cost(weight=0, assumed_size=1)],
+    )
+    retained_ids: list[strawberry.ID] = field(
+        "IDs of all items that stay although they may repeat what is erased, also of those beyond `first`."
     )
     is_empty: bool = field("Whether there is nothing to erase.")
 
@@ -169,6 +172,7 @@ def build_preview(
             )
             for relation in relations if relation.id in nodes
         ],
+        retained_ids=[strawberry.ID(effect.item.id) for effect in effects if effect.outcome == "retained"],
         is_empty=not plan.erased,
     )  # fmt: skip
 
@@ -207,11 +211,11 @@ async def preview(
         part = context.merged_part
         if part and part.options.get("erased_ids"):
             own_command = command if part.options["is_selected"] else None
-            plan = tenant.plan_partition_erasure(own_command, context.principal, _read_home_erasure(part.options))
+            plan = tenant.preview_erasure(own_command, context.principal, _read_home_erasure(part.options))
         elif receipt:
             plan = tenant.plan_remainder(command, context.principal, receipt)
         else:
-            plan = tenant.plan_erasure(command, context.principal)
+            plan = tenant.preview_erasure(command, context.principal, None)
 
         with tenant.read_view(context.principal, ANY_TIME) as view:
             if part and context.route.partition == HOME:
