@@ -17,7 +17,6 @@ from typing import Literal, NamedTuple, cast
 import orjson
 
 from engine.model.state import ItemState
-from engine.text.names.identity import create_identity_key
 from memql.catalog.kinds import CLAIM_KIND, is_lookalike
 from memql.types.values import Value, micros
 
@@ -140,14 +139,6 @@ def read_claim(item: ItemState) -> Claim:
         negated=item.properties.get("negated") is True,
     )
     return Claim(item, statement)
-
-
-def summarize_statement(statement: Statement) -> tuple[object, ...]:
-    """Return what a statement keeps when a typo is corrected in its sentence, or the model knows its nodes better."""
-    subject = statement.subject
-    identity = create_identity_key(subject.name) or subject.node
-    value = statement.value.casefold() if isinstance(statement.value, str) else repr(statement.value)
-    return statement.category, subject.label, identity, statement.property, value, statement.details, statement.negated
 
 
 def sort_claims(claims: Iterable[Claim]) -> list[Claim]:

@@ -9,9 +9,10 @@ import numpy as np
 from engine.database.projections.columns.key_index import create_key
 from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
-from engine.model.claims import APPLIED, SUBJECT, Claim, is_claim, read_claim, sort_claims
+from engine.model.claims import APPLIED, SUBJECT, Claim, Statement, is_claim, read_claim, sort_claims
 from engine.model.documents import is_section
 from engine.model.state import ItemState, RelationState
+from engine.text.names.identity import create_identity_key
 from memql.catalog.kinds import CLAIM_KIND
 
 
@@ -43,6 +44,14 @@ def list_derived_claims(view: ReadView, event: int) -> list[ItemState]:
 def list_own_claims(view: ReadView, event: int) -> list[ItemState]:
     """Return those of them that the event states itself."""
     return [claim for claim in list_derived_claims(view, event) if find_sources(view, claim.root)[:1] == [event]]
+
+
+def summarize_statement(statement: Statement) -> tuple[object, ...]:
+    """Return what a statement keeps when a typo is corrected in its sentence, or the model knows its nodes better."""
+    subject = statement.subject
+    identity = create_identity_key(subject.name) or subject.node
+    value = statement.value.casefold() if isinstance(statement.value, str) else repr(statement.value)
+    return statement.category, subject.label, identity, statement.property, value, statement.details, statement.negated
 
 
 def _are_claims(view: ReadView, roots: Numbers) -> Numbers:

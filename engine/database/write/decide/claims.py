@@ -3,7 +3,6 @@
 from collections.abc import Sequence
 
 from engine.database.write.decide.decision import DecisionView
-from engine.database.write.type_checks import TYPE_VIOLATION
 from engine.model.claim_values import fits, parse_value
 from engine.model.claims import OBJECT, SUBJECT, Statement, is_claim, read_claim
 from engine.model.events import Event, ItemRecorded, RelationRecorded
@@ -53,7 +52,7 @@ def _check_values(types: TypeConstraints, statement: Statement) -> None:
     if misfits:
         message = f"the value of this claim doesn't fit `{misfits[0].field}`"
         hint = "change the type and accept it again, or reject it and correct the node"
-        raise RefusedError(conflict(TYPE_VIOLATION, message, misfits[0].field, hint))
+        raise RefusedError(conflict("TYPE_VIOLATION", message, misfits[0].field, hint))
 
 
 def _confirms(view: DecisionView, version: ItemRecorded) -> bool:

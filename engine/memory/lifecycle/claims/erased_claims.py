@@ -11,8 +11,8 @@ import numpy as np
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.claims.named_nodes import NodeLookup, load_names
 from engine.memory.llm.claims.reply_reader import FoundClaim
-from engine.memory.reads.stored_claims import find_sources, list_derived_claims
-from engine.model.claims import Statement, Thing, read_claim, summarize_statement
+from engine.memory.reads.stored_claims import find_sources, list_derived_claims, summarize_statement
+from engine.model.claims import Statement, Thing, read_claim
 from engine.model.documents import is_section
 from engine.model.state import NEVER, ItemState
 from engine.text.corrections import still_says

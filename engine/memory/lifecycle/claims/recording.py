@@ -11,8 +11,8 @@ from engine.memory.lifecycle.claims.erased_claims import remove_erased_claims
 from engine.memory.lifecycle.proposals.proposal_writer import write_once
 from engine.memory.llm.claims.reply_reader import FoundClaim
 from engine.memory.reads.overrides import is_forgotten
-from engine.memory.reads.stored_claims import list_own_claims
-from engine.model.claims import Claim, Statement, read_claim, sort_claims, summarize_statement
+from engine.memory.reads.stored_claims import list_own_claims, summarize_statement
+from engine.model.claims import Claim, Statement, read_claim, sort_claims
 from engine.model.commands import MODEL_READING_REASON, REREAD_STATEMENT, AddItem, Command, Curate, RetireItem
 from engine.model.documents import is_section
 from engine.model.state import ItemState
