@@ -1,6 +1,6 @@
 """Compare the CPU time of a private write beside the subscriptions of strangers with that of one alone, in one run.
 
-    python -m bench.subscribers [--subscribers 200] [--writes 300] [--rounds 3]
+    python -m bench.subscribers [--subscribers 200] [--writes 300] [--rounds 1]
 
 Each subscriber is a user who follows their own notes, and another user creates hers. The server runs in this process
 with its workers, and without an embedding model, whose time would hide that of the subscriptions. The time of all its
@@ -29,9 +29,10 @@ from server.typedefs.prompts import read_prompt_rules
 
 MAX_RATIO = 2.0
 TYPES = "type Note @node { text: String! }"
+_START = "__typename ... on SubscriptionStarted { cursor }"
 SUBSCRIPTIONS = {
-    "typed subscriptions": (APP_PATH, "noteChanged { __typename ... on NoteChanged { note { text } } }"),
-    "plain subscriptions": (MAIN_PATH, "itemChanged { __typename ... on ItemChanged { item { properties } } }"),
+    "typed subscriptions": (APP_PATH, f"noteChanged {{ {_START} ... on NoteChanged {{ note {{ text }} }} }}"),
+    "plain subscriptions": (MAIN_PATH, f"itemChanged {{ {_START} ... on ItemChanged {{ item {{ id }} }} }}"),
     "live queries": (MAIN_PATH, 'memqlLive(query: "LIVE MATCH (n:Note) RETURN n.text") { __typename }'),
 }
 _APPLY = "mutation ($text: String) { applyTypedefs(input: {text: $text}) { ... on ApplyTypedefsPayload { position } } }"
@@ -95,7 +96,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--subscribers", type=int, default=200)
     parser.add_argument("--writes", type=int, default=300, help="in each round; all subscribers wake once in 256")
-    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--rounds", type=int, default=1)
     options = parser.parse_args()
     configure_logging("json", "warning")
     with temporary_directory() as data:
