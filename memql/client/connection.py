@@ -94,6 +94,8 @@ class AsyncConnection(Transport):
     def acting_for(self, principal: str) -> Self:
         connection = super().acting_for(principal)
         connection.principal = principal
+        # This is the server's default, but a user's rights must not depend on which server answers.
+        connection._identity_headers["x-memql-end-user"] = "true"
         connection._identity_headers.pop(_PARTITION_HEADER, None)  # A user's requests go to their own partition.
         return connection
 

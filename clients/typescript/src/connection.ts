@@ -47,8 +47,9 @@ export class Connection {
   private deadline: AbortController | undefined;
   private transport: Transport;
   private readonly userTransport: Transport;
-  /** The headers of `transport`, without the principal. */
+  /** The headers of each, without the principal. */
   private headers: ClientOptions["headers"];
+  private readonly userHeaders: ClientOptions["headers"];
   /** What all users of a database have in common. */
   private readonly shared = {
     position: 0,
@@ -63,12 +64,16 @@ export class Connection {
   ) {
     this.transport = new Transport(url, options);
     this.headers = options.headers;
-    this.userTransport = this.transport;
+    // This is the server's default, but a user's rights must not depend on which server answers. A page has no
+    // administrator's key, and a gateway of another origin may allow only the headers that it knows.
+    const headers = { ...options.headers, "x-memql-end-user": "true" };
+    this.userTransport = globalThis.location ? this.transport : new Transport(url, { ...options, headers });
+    this.userHeaders = globalThis.location ? options.headers : headers;
   }
 
   actingFor(principal: string): Connection {
     const transport = this.userTransport.actingFor(principal);
-    const changes = { principal, transport, headers: this.options.headers };
+    const changes = { principal, transport, headers: this.userHeaders };
     return Object.assign(Object.create(Connection.prototype) as Connection, this, changes);
   }
 

@@ -77,7 +77,8 @@ export class Database extends Queries {
    */
   tools(options: ToolOptions = {}): Tools {
     this.connection.checkOptions("tools", options, ["names", "prefix", "metadata", "where"]);
-    if (!options.names) throw new TypeError("`db.tools` needs `names`, since its tools have the rights of your key");
+    if (!options.names)
+      throw new TypeError("`db.tools` needs `names`, since its tools have the rights of your key");
     return new Tools(this.connection, options);
   }
 

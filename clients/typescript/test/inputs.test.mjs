@@ -68,7 +68,10 @@ test("the object of a fact follows its text", async () => {
 
 test("an unknown option is an error", async () => {
   const cleo = db.user("cleo");
-  await assert.rejects(cleo.context("tea", { max_tokens: 5 }), /no option `max_tokens`; did you mean `maxTokens`/);
+  await assert.rejects(
+    cleo.context("tea", { max_tokens: 5 }),
+    /no option `max_tokens`; did you mean `maxTokens`/,
+  );
   await assert.rejects(cleo.add("My code is 4711.", { expiresIn: 60 }), /`add` has no option `expiresIn`/);
   assert.throws(() => db.user("cleo", "Cleo"), /`user` takes its options as an object; .*`name`/);
 });
