@@ -192,7 +192,10 @@ def test_erasure_frees_no_reply_and_no_later_echo(tmp_path, kind, is_read_before
             assert "biktarvy" not in (shown := read_as_model(db.user("ann"), request))
             assert "kettle ships" in shown
         set_labels(db, withheld=[])
-        assert "Biktarvy" in db.user("ann").context(request).text
+        # The reply stays hidden with the erased message. The other conversation was only withheld.
+        shown = read_as_model(db.user("ann"), "Has the Biktarvy parcel left the depot?")
+        assert ("parcel has left the depot" in shown, "ships on monday" in shown) == (True, False)
+        assert "has left the depot" in db.user("ann").context("Has the Biktarvy parcel left the depot?").text
 
 
 def test_reply_to_a_message_that_was_erased_before_the_label_was_withheld(ann, memql_db):
