@@ -115,7 +115,7 @@ export class Queries {
    * log. The pin of an item of the organization or of a team reaches all its readers. Throws `LimitExceededError` if
    * too many are pinned.
    */
-  pin(id: string, options: { readonly reason?: string } = {}): Promise<Item> {
+  async pin(id: string, options: { readonly reason?: string } = {}): Promise<Item> {
     this.connection.checkOptions("pin", options, ["reason"]);
     return this.write(operations.pin, { id, pinned: true, reason: options.reason });
   }
@@ -124,7 +124,7 @@ export class Queries {
    * Keeps the item `id`, but only for the contexts that need it, and returns its new version. A memory takes its facts
    * and statements along. `reason` goes to the audit log.
    */
-  unpin(id: string, options: { readonly reason?: string } = {}): Promise<Item> {
+  async unpin(id: string, options: { readonly reason?: string } = {}): Promise<Item> {
     this.connection.checkOptions("unpin", options, ["reason"]);
     return this.write(operations.pin, { id, pinned: false, reason: options.reason });
   }
@@ -226,7 +226,7 @@ export class Queries {
   }
 
   /** Returns figures for a period, by default for everything up to today: items, searches and answers over time. */
-  analytics(options: AnalyticsOptions = {}): Promise<Analytics> {
+  async analytics(options: AnalyticsOptions = {}): Promise<Analytics> {
     this.connection.checkOptions("analytics", options, [
       "from",
       "to",
@@ -242,7 +242,7 @@ export class Queries {
    * Runs the GraphQL query or mutation `text` with its `variables`, and returns its data. With `typed`, it goes to the
    * API of the tenant's type definitions. A mutation is not repeated if its response is lost.
    */
-  graphql<T = Row>(text: string, variables: object = {}, options: ApiOptions = {}): Promise<T> {
+  async graphql<T = Row>(text: string, variables: object = {}, options: ApiOptions = {}): Promise<T> {
     this.connection.checkOptions("graphql", options, ["typed"]);
     const operation = { name: "", text, isRepeatable: !text.includes("mutation") };
     return this.selectApi(options).query(operation, variables);

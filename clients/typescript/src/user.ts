@@ -80,7 +80,7 @@ export class User extends Queries {
    * it, or its last messages: only what is new is recorded. Tool calls and their results are kept, but become no
    * memories. System messages are left out.
    */
-  add(
+  async add(
     messages: Messages,
     options: AddOptions & { readonly conversation?: string | undefined } = {},
   ): Promise<Added> {
@@ -220,13 +220,13 @@ export class User extends Queries {
   }
 
   /** Returns the current memories, with their sources. */
-  memories(options: ListOptions = {}): Promise<Item[]> {
+  async memories(options: ListOptions = {}): Promise<Item[]> {
     this.connection.checkOptions("memories", options, ["where", "limit", "newestFirst"]);
     return this.list(operations.memories, options);
   }
 
   /** Returns the facts that are true now, with their sources. */
-  facts(options: ListOptions = {}): Promise<Item[]> {
+  async facts(options: ListOptions = {}): Promise<Item[]> {
     this.connection.checkOptions("facts", options, ["where", "limit", "newestFirst"]);
     return this.list(operations.facts, options);
   }
@@ -315,13 +315,13 @@ export class User extends Queries {
   }
 
   /** Marks the task `id` as done, with a `reason` for the audit log, and returns it. Messages don't change that. */
-  finishTask(id: string, options: { readonly reason?: string } = {}): Promise<Task> {
+  async finishTask(id: string, options: { readonly reason?: string } = {}): Promise<Task> {
     this.connection.checkOptions("finishTask", options, ["reason"]);
     return this.setTaskStatus(id, "done", options.reason);
   }
 
   /** Marks the task `id` as open again, with a `reason` for the audit log, and returns it. */
-  reopenTask(id: string, options: { readonly reason?: string } = {}): Promise<Task> {
+  async reopenTask(id: string, options: { readonly reason?: string } = {}): Promise<Task> {
     this.connection.checkOptions("reopenTask", options, ["reason"]);
     return this.setTaskStatus(id, "open", options.reason);
   }
@@ -396,7 +396,7 @@ export class User extends Queries {
    * Records the answer `text` to a `question` from a prompt of your own, in which the first of `sources` is `[1]`, and
    * returns its ID.
    */
-  recordAnswer(
+  async recordAnswer(
     text: string,
     sources: readonly Item[],
     options: AnswerOptions & { readonly question?: string } = {},
