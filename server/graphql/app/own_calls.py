@@ -1,7 +1,6 @@
 """Run the statement of a tenant's own field of Query or Mutation, for the typed API and for tools alike."""
 
-from collections import defaultdict
-from collections.abc import AsyncIterator, Callable, Collection, Iterable, Mapping, Sequence
+from collections.abc import AsyncIterator, Callable, Iterable, Mapping, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, replace
 from dataclasses import field as dataclass_field
@@ -23,14 +22,14 @@ from engine.database.write.request_keys import KEY_REUSED, find_key_position
 from engine.model.partitions import MisplacedWrite
 from engine.model.principal import Principal
 from engine.model.record_format import Record
-from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError, unwrap
 from engine.tenant.tenant import Tenant
 from memql.compiler import CompiledQuery, Store
-from memql.errors import REQUIREMENT_FAILED, Problem, Reason, Refusal, conflict, forbidden, unavailable
+from memql.errors import REQUIREMENT_FAILED, Problem, Reason, Refusal, forbidden, unavailable
 from memql.planner import operators
 from memql.types.values import Value
 from server.auth.identity import FORBIDDEN
+from server.graphql.app.ambiguous_keys import AmbiguityCheck
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import Context
 from server.graphql.types.errors import RefusalError
@@ -74,6 +73,10 @@ class OwnCall:
         return replace(caller, operation=self.field.name, writes_as_staff=self.field.writes_as_staff)
 
     @property
+    def _ambiguity(self) -> AmbiguityCheck:
+        return AmbiguityCheck(self.types, self.field, self.parameters)
+
+    @property
     def _observer(self) -> Observer | None:
         return self._sources.add if self.is_for_model else None
 
@@ -93,7 +96,7 @@ class OwnCall:
             )
             if isinstance(result, Refusal):
                 raise RefusedError(self._restate(result))
-            self._check_keys(collect_items(result.rows))
+            self._ambiguity.check_keys(collect_items(result.rows))
             return self._take_value(compiled, result.rows)
 
         if not self.is_for_model:
@@ -186,10 +189,8 @@ class OwnCall:
         try:
             result = self._run(tenant, compiled, key)
         except RefusedError as error:
-            earlier = (
-                self._find_earlier_statement(tenant, key) if error.refusal.problems[0].code == KEY_REUSED else None
-            )
-            if earlier is None:
+            is_reused = error.refusal.problems[0].code == KEY_REUSED
+            if not (key and is_reused and (earlier := self._find_earlier_statement(tenant, key))):
                 raise
             compiled = earlier
             result = self._run(tenant, compiled, key)
@@ -214,7 +215,7 @@ class OwnCall:
             key=key,
             budget=self.context.write_budget,
             check_rows=lambda rows: self._check_rows(compiled, rows),
-            check_matches=self._check_matches,
+            check_matches=self._ambiguity.check_matches,
             observe=self._observer,
         )
         try:
@@ -226,10 +227,9 @@ class OwnCall:
                 raise
             raise RefusedError(self._restate(error.refusal)) from error
 
-    def _find_earlier_statement(self, tenant: Tenant, key: str | None) -> CompiledQuery | None:
+    def _find_earlier_statement(self, tenant: Tenant, key: str) -> CompiledQuery | None:
         """Return the statement that the field had when the key was used. A request is known by that text, and its
         retry may come after a deployment."""
-        assert key is not None
         with tenant.read_view(self.principal, ReadOptions(at_least=tenant.position)) as view:
             position = find_key_position(view.index, self.principal, key)
             files = view.type_history.list_files(view.index)
@@ -256,40 +256,11 @@ class OwnCall:
 
     def _check_rows(self, compiled: CompiledQuery, rows: Sequence[Sequence[Any]]) -> None:
         """Raise `RefusedError` if a mutation with these rows must not write."""
-        field = self.field
-        if field.column and field.type.name in self.types.nodes and not field.type.is_list:
-            # Keys are per owner, so the result would show one node while the statement changes a stranger's too.
-            nodes = (value for value in self._list_values(compiled, rows) if isinstance(value, ItemState))
-            if len({node.owner for node in nodes if node.domain != "organization"}) > 1:
-                raise self._refuse_owners(field.type.name)
+        if self.field.column:
+            self._ambiguity.check_result(self._list_values(compiled, rows))
 
         if isinstance(compiled.write_operators[-1], operators.Update):  # The rows of verbs are not complete yet.
             self._take_value(compiled, rows)
-
-    def _check_matches(self, view: ReadView, ids: Collection[str]) -> None:
-        principal = view.scope.principal
-        if principal.admin or principal.owners or principal.reach.labels:  # Others read the nodes of one user.
-            self._check_keys(view.last_known_items(view.roots_of(ids).values()))
-
-    def _check_keys(self, items: Iterable[ItemState]) -> None:
-        """Raise `RefusedError` if an argument is the key of several of these nodes: each owner has their own keys."""
-        arguments = {str(value) for value in self.parameters.values() if not isinstance(value, list | dict)}
-        types = {node.label: node for node in self.types.nodes.values() if node.is_private}
-        owners: defaultdict[tuple[str, str, str], set[str]] = defaultdict(set)
-        for item in () if self.field.type.is_list else items:
-            for node in filter(None, map(types.get, (item.kind, *item.labels))):
-                for key in node.keys:
-                    if key.property in item.properties and (value := str(item.properties[key.property])) in arguments:
-                        owners[node.name, key.name, value].add(item.owner)
-
-        if ambiguous := next((name for (name, _, _), each in owners.items() if len(each) > 1), None):
-            raise self._refuse_owners(ambiguous)
-
-    def _refuse_owners(self, type_name: str) -> RefusedError:
-        message = f"`{self.field.full_name}`: several owners have a `{type_name}` that matches these arguments"
-        return RefusedError(
-            conflict("AMBIGUOUS", message, "", "act for its owner, or let the statement test the `owner`")
-        )
 
     def _list_values(self, compiled: CompiledQuery, rows: Sequence[Sequence[Any]]) -> list[Any]:
         index = [column.name for column in compiled.columns].index(self.field.column)
