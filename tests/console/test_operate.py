@@ -28,7 +28,7 @@ def test_administrator_creates_and_revokes_a_key(page: Page) -> None:
     page.keyboard.press("Escape")
     expect(dialog).to_have_count(0)
     row = page.get_by_role("row", name="support bot")
-    expect(row).to_contain_text("Member")
+    expect(row).to_contain_text("End user")
     row.get_by_role("button", name="Revoke").click()
     page.get_by_role("dialog").get_by_role("button", name="Revoke").click()
     expect(row).to_have_count(0)

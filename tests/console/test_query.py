@@ -22,7 +22,8 @@ TEA_SHOP = """CREATE (leaf:Supplier {name: 'Leaf & Co', domain: 'organization'})
 def tea_shop(example_server: ServerProcess) -> None:
     """A tenant with type definitions, of whose nodes users see all but one."""
     write_input = "mutation ($input: MemqlWriteInput!) { memqlWrite(input: $input) { __typename } }"
-    typedefs = 'mutation { applyTypedefs(input: {text: "type Product @node { name: String! }"}) { __typename } }'
+    typedefs = """mutation {
+        applyTypedefs(input: {text: "type Product @node { name: String! }", acceptExposure: true}) { __typename } }"""
     execute(example_server, 'mutation { createTenant(input: {name: "tea"}) { __typename } }')
     execute(example_server, write_input, tenant="tea", input={"statement": TEA_SHOP})
     execute(example_server, typedefs, tenant="tea")

@@ -96,7 +96,7 @@ def test_person_is_invited_and_changes_the_password(page: Page, site: Site) -> N
     expect(page.get_by_label("Name")).to_have_value("ada")
     choose_password(page, PASSWORD)
     press(page, "Account")
-    expect(page.get_by_role("dialog")).to_contain_text("adamember")
+    expect(page.get_by_role("dialog")).to_contain_text("adauser")
     press(page, "Change password")
     page.get_by_label("Current password").fill(PASSWORD)
     assert find_layout_faults(page) == []

@@ -42,7 +42,7 @@ def test_lines_and_notes_are_pinned_and_unpinned(page: Page, db: Database) -> No
     page.get_by_role("button", name="Unpin: Memory").click()
     expect(page.get_by_role("button", name="Pin: Memory", exact=True)).to_be_visible()
     assert ann.pinned() == []
-    assert ann.history(note.id)[-1].actor == "local"
+    assert db.query("MATCH (m:Memory {id: $id}) RETURN changed_by(m) AS actor", id=note.id)[0]["actor"] == "local"
 
 
 def test_quoted_statement_is_corrected_and_forgotten(page: Page, db: Database) -> None:

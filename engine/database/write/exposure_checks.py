@@ -44,8 +44,8 @@ def _check_domains(view: DecisionView, keys: GroupKeys, types: TypeConstraints) 
             counts.update(_select_labels(view, item, labels))
 
     hint = (
-        "a node keeps its domain: apply the file with `acceptExposure`, then copy the nodes to their owners and erase "
-        'the public ones, as in "Make a type private" in docs/guides/named-nodes.md'
+        "give the type `domain: ORGANIZATION`; or apply the file with `acceptExposure`, then copy the nodes to their "
+        'owners and erase the public ones, as in "Make a type private" in docs/guides/named-nodes.md'
     )
     for label, count in sorted(counts.items()):
         message = f"`{label}` would be private, but every user could still read {count:,} of its nodes"

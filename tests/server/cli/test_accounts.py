@@ -43,9 +43,9 @@ def test_administrator_manages_accounts(server: ServerProcess, tmp_path: Path) -
     links = [run("invite", "ada", "--owner", "team").split("#invitation="), run("reset", "ada").split("#invitation=")]
     assert links[0][0] == server.url.removesuffix("graphql")
     assert [post("invitation", invitation=token) for _, token in links] == [401, 200]
-    assert run("password", "ada", "--password-file", file) == "ada (member in default) is active"
+    assert run("password", "ada", "--password-file", file) == "ada (user in default) is active"
     assert post("login", name="ada", password=PASSWORD) == 200
-    assert run("disable", "ada") == "ada (member in default) is disabled"
+    assert run("disable", "ada") == "ada (user in default) is disabled"
     assert run("change", "ada", "--role", "reader") == "ada (reader in default) is disabled"
     assert [account["owners"] for account in json.loads(run("list", "--format", "json"))] == [["team"]]
     assert run("list", "--format", "csv").splitlines()[1].startswith("ada,ada,team,reader,disabled,")

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 import numpy as np
 
-from engine.database.projections.columns.version_columns import Mask, Numbers, isin_codes
+from engine.database.projections.columns.version_columns import SHARED_AUDIENCE, Mask, Numbers, isin_codes
 from engine.database.write.erasure.stored_items import StoredItems
 from engine.model.events import ItemRecorded, RelationRecorded, StatementExecuted
 from engine.model.permissions import belongs_to_organization, find_types
@@ -19,7 +19,8 @@ def find_user_traces(data: StoredItems, user: str) -> set[int]:
     in a field with `@user` or `@caller`, or that the user has created or given a text. Their history counts too."""
     if data.columns.has_copies:  # The home names them.
         return set()
-    versions = np.arange(1, len(data.erased_mask))
+    audiences = [SHARED_AUDIENCE, *data.columns.find_codes(data.columns.team_owners)]
+    versions = data.columns.by_audience.find(audiences, len(data.erased_mask))
     versions = versions[_are_shared_nodes(data, versions) & ~data.columns.column("erased")[versions]]
     if not len(versions):
         return set()
