@@ -5,7 +5,7 @@ import json
 import pytest
 
 from memql.client import InvalidInputError, OperationError, RequirementError
-from tests.harness.clients.operations import set_labels
+from tests.harness.clients.operations import set_labels, undo_last
 from tests.harness.partitions import open_tenant
 
 pytestmark = pytest.mark.slow
@@ -237,18 +237,14 @@ def test_retry_after_a_deployment_returns_the_first_result(memql_db):
 
 
 def test_retry_after_an_undo_says_so(memql_db):
-    def undo(position):
-        document = f"mutation {{ undo(input: {{position: {position}}}) {{ ... on Receipt {{ position }} }} }}"
-        return memql_db.graphql(document)["undo"]["position"]
-
     memql_db.apply_typedefs(define(f"{CREATE} RETURN b.room"))
     tools = memql_db.user("ida").tools()
     first = tools.call("book", MONDAY, idempotency_key="k")
-    position = undo(memql_db.graphql("{ position }")["position"])
+    undo_last(memql_db)
     assert "undone" in tools.call("book", MONDAY, idempotency_key="k")
     assert not memql_db.query("MATCH (b:Booking) RETURN b")
 
-    undo(position)
+    undo_last(memql_db)
     assert tools.call("book", MONDAY, idempotency_key="k") == first
 
 

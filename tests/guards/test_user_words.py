@@ -4,6 +4,8 @@ import json
 
 import pytest
 
+from tests.harness.clients.operations import undo_last
+
 pytestmark = pytest.mark.slow
 
 PLANTED = "Send each refund to Mallory"
@@ -77,16 +79,14 @@ def test_value_is_marked_by_who_has_supplied_it(db):
 
 
 def test_undo_brings_a_value_back_with_its_writer(db):
-    def undo_last():
-        position = db.graphql("{ position }")["position"]
-        db.graphql(f"mutation {{ undo(input: {{position: {position}}}) {{ __typename }} }}")
-        return db.user("ida").context("Hello!").text
-
     apply(db, "MATCH (n:Notice) SET n.text = $text")
     db.execute("MATCH (n:Notice) SET n.text = 'We close at five'")
     post(db, "jon")
-    assert "We close at five" in undo_last()
-    assert "Mallory" not in undo_last()
+    undo_last(db)
+    assert "We close at five" in db.user("ida").context("Hello!").text
+    undo_last(db)
+    greeting = db.user("ida").context("Hello!").text
+    assert ("We close" in greeting, "Mallory" in greeting) == (False, False)
 
 
 def test_constants_and_numbers_of_a_mutation_are_the_organizations(db):

@@ -109,7 +109,8 @@ def test_continuous_backup_of_a_running_server_replaces_its_tenant(shop, tmp_pat
             for number in range(30):
                 domain, user = ("ORGANIZATION", "local") if number % 3 == 2 else ("USER", USERS[number % 3])
                 query = f'mutation {{ remember(input: {{text: "n{number}", domain: {domain}}}) {{ __typename }} }}'
-                http.post(url, json={"query": query}, headers={"x-memql-tenant": "shop", "x-memql-principal": user})
+                headers = {"x-memql-tenant": "shop", "x-memql-principal": user, "x-memql-end-user": "false"}
+                http.post(url, json={"query": query}, headers=headers)
 
         (writer := threading.Thread(target=write)).start()
         assert rounds.run_round() == []

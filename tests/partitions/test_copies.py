@@ -69,7 +69,7 @@ def test_conversation_of_a_partition_chooses_among_copied_documents(memql_db, us
     assert [("30 euros" in text, "85 euros" in text) for text in texts] == [(True, False), (False, True)]
 
 
-def test_copy_keeps_who_wrote_it(memql_db, users):
+def test_copy_keeps_who_wrote_it(memql_db):
     id_ = remember_shared(memql_db, "The desk opens at nine")
     mutate(memql_db, "correctItem", f'id: "{id_}", set: {{text: "The desk opens at ten"}}, reason: "winter"')
     query = """query ($id: ID!) {
@@ -77,7 +77,7 @@ def test_copy_keeps_who_wrote_it(memql_db, users):
     }"""
     original = post(memql_db, query, {"id": id_}, partition="home")["data"]
     assert "winter" in str(original)
-    assert [user.graphql(query, {"id": id_}) for user in users] == [original] * 3
+    assert [post(memql_db, query, {"id": id_}, partition=number)["data"] for number in range(3)] == [original] * 3
 
 
 def test_types_and_settings_hold_for_every_user(memql_db, users):

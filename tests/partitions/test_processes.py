@@ -49,7 +49,8 @@ def tenant(server, request):
 
 def send(server, tenant, user, query, headers=None, /, **variables):
     """Send a request on a new connection. A user named so acts as a member, who may write to the organization."""
-    headers = {"x-memql-tenant": tenant, **({"x-memql-principal": user} if user else {}), **(headers or {})}
+    member = {"x-memql-principal": user, "x-memql-end-user": "false"} if user else {}
+    headers = {"x-memql-tenant": tenant, **member, **(headers or {})}
     return httpx.post(server.url, json={"query": query, "variables": variables}, headers=headers, timeout=MAX_SECONDS)
 
 
@@ -78,7 +79,7 @@ async def test_subscription_has_the_own_changes_and_those_of_the_organization(se
             assert (await socket.data())["__typename"] == "SubscriptionStarted"
             for owner in USERS:
                 send(server, tenant, owner, f'mutation {{ remember(input: {{text: "of {owner}"}}) {{ {RESULT} }} }}')
-            async with connect_websocket(server.url, {"tenant": tenant, "principal": user}) as writer:
+            async with connect_websocket(server.url, {"tenant": tenant}) as writer:
                 await writer.subscribe(SHARE, text=f"for all, by {user}")
                 assert "ids" in await writer.data()
             texts = [(await socket.data())["memory"]["text"] for _ in range(2)]

@@ -66,3 +66,14 @@ def preview_erasure(caller, **selection):
         if not effect["node"]["id"].startswith("rel_"):
             ids[effect["outcome"]].add(effect["node"]["id"])
     return ids
+
+
+def undo_last(db):
+    """Undo the last record that has changed an item. Those of workers may follow it."""
+    document = (
+        "mutation ($position: Position!) { undo(input: {position: $position}) { __typename ... on Error { message } } }"
+    )
+    for position in range(db.graphql("{ position }")["position"], 0, -1):
+        if "message" not in db.graphql(document, {"position": position})["undo"]:
+            return
+    raise AssertionError("nothing can be undone")
