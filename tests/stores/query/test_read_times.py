@@ -162,10 +162,12 @@ def test_match_continues_from_the_identity_of_a_bound_version(office: Office) ->
 def test_history_has_authors_and_reasons_of_changes(office: Office) -> None:
     """For versions of items and relations: who created them, who ended them, and the reasons given."""
     text = "MATCH (m:Memory {id: $seat}) WITH HISTORY RETURN changed_because(m), retired_by(m), retired_because(m) "
-    assert office.query_rows(text + "ORDER BY tx_from(m)") == [
+    assert office.query_rows(text + "ORDER BY tx_from(m)", BOSS) == [
         (None, "usr_clerk", "she said so"),
         ("she said so", "usr_boss", "no longer of interest"),
     ]
+    # Only the staff sees this of the changes of others.
+    assert office.query_rows(text + "ORDER BY tx_from(m)")[1] == ("she said so", None, None)
     text = "MATCH ()-[r:WORKS_AT]->({name: 'Acme'}) WITH HISTORY RETURN r.valid_to IS NULL, changed_because(r) "
     assert office.query_rows(text + "ORDER BY tx_from(r)") == [(True, None), (False, "she gave notice")]
     weights = "MATCH ()-[r:WORKS_AT]->({name: 'Best'}) RETURN [v IN history(r) | v.weight]"
