@@ -123,14 +123,14 @@ class Database(Queries):
 
         >>> db.tools(names=["query"]).definitions("anthropic")
 
-        The `options` are those of `User.tools`. Raise `TypeError` without `names`: a customer's model must not get
-        every tool of the staff.
+        The `options` are those of `User.tools`. It offers only those in `names`, and your `functions`, since a
+        customer's model must not get every tool of the staff. Raise `TypeError` without either.
         """
-        if "names" not in options:
+        if "names" not in options and "functions" not in options:
             raise TypeError(
                 "`db.tools` needs `names`, since its tools have the rights of your key; or use `user.tools`"
             )
-        return Tools(self._connection, options)
+        return Tools(self._connection, {"names": (), **options})
 
     def erase_user(self, id: str | int | UUID, *, reason: str | None = None) -> Erased:
         """Erase everything of the user with this `id`, also the nodes that they may not delete themselves, and take

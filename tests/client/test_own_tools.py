@@ -110,6 +110,11 @@ def test_service_has_only_the_tools_that_it_names(bakery):
     with pytest.raises(TypeError, match="needs `names`"):
         bakery.tools()
 
+    def double(number: int) -> int:
+        return 2 * number
+
+    assert [tool.name for tool in bakery.tools(functions=[double])] == ["double"]
+
     names = ["restock", "stockValue"]
     tools = bakery.tools(names=names)
     assert [tool.name for tool in tools] == names
