@@ -665,9 +665,14 @@ class Tenant:
     def list_stopped_workers(self) -> list[str]:
         """Return the workers that an unexpected error has stopped, and that wait for their restart."""
         workers = [
-            *self._workers.values(), *self._lifecycle.workers, self.live_queries, self._column_writer, self._shape_file,
-            self.checkpoint_writer, self._sqlite_purger,
-        ]  # fmt: skip
+            *self._workers.values(),
+            *self._lifecycle.workers,
+            self.live_queries,
+            self._column_writer,
+            self._shape_file,
+            self.checkpoint_writer,
+            self._sqlite_purger,
+        ]
         return [worker.thread_name for worker in workers if worker.is_stopped]
 
     def _create_worker(self, store: Projection) -> ProjectionWorker:

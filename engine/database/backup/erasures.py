@@ -59,9 +59,11 @@ def _list_hidden_sentences(index: ItemIndex, record: Record) -> Iterator[tuple[s
     """Yield the IDs of the memories that have lost sentences by an erasure, each with these."""
     for event in record.events:
         if isinstance(event, ItemRecorded) and event.reason == SAME_STATEMENT:
-            previous, rest = event.previous, str(event.properties.get("text", ""))
+            previous = event.previous
+            rest = str(event.properties.get("text", ""))
         elif isinstance(event, ItemRetired) and event.reason == SAME_STATEMENT:
-            previous, rest = event.dense, ""
+            previous = event.dense
+            rest = ""
         else:
             continue
         text = str(index.items([previous])[previous].properties.get("text", ""))

@@ -66,7 +66,11 @@ class LazyGraph:
         graph.views = list(map(change, self.views))
         graph.view = graph.views[0]
         graph._is_past = list(self._is_past)
-        graph._nodes, graph._relations, graph._changes, graph._end_versions = {}, {}, {}, {}
+
+        graph._nodes = {}
+        graph._relations = {}
+        graph._changes = {}
+        graph._end_versions = {}
         return graph
 
     def check(self) -> None:

@@ -159,7 +159,8 @@ def _offset_of(cursor: Cursor) -> Offset:
 
 async def _wait(tenant: Tenant, principal: Principal, agenda: Agenda) -> None:
     """Wait until there are new records that may concern the principal, or the next reminder is due."""
-    feed, position = tenant.record_feed, agenda.cursor.position
+    feed = tenant.record_feed
+    position = agenda.cursor.position
     reader = find_reader(tenant.rights, tenant.catalog, principal)
     delay = (agenda.next_time - tenant.clock.now()) / 1_000_000
     with suppress(TimeoutError):
