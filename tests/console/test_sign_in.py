@@ -101,7 +101,8 @@ def test_person_is_invited_and_changes_the_password(page: Page, site: Site) -> N
     page.get_by_label("Current password").fill(PASSWORD)
     assert find_layout_faults(page) == []
     choose_password(page, NEW_PASSWORD)
-    expect(page.get_by_role("status")).to_contain_text("Your password was changed")
+    # Until the form for signing in appears, the page behind the dialog has statuses of its own.
+    expect(page.get_by_role("status").filter(has_text="Your password was changed")).to_be_visible()
     sign_in(page, "ada", NEW_PASSWORD)
     expect(page.get_by_role("button", name="Account", exact=True)).to_be_visible()
     page.goto(link)
