@@ -31,11 +31,9 @@ def is_member(value: Datum, members: Datum) -> Truth:
     if isinstance(value, list | dict):
         measure_value(value)
         measure_value(members)
-    elif value is not None and value not in members:  # Equal values of simple types are also equal in Python.
-        if type(value) in TEMPORAL_TYPES and str in map(type, members):
-            members = list(map(as_time, members))
-        elif (time := as_time(value)) is value or time not in members:
-            return None if None in members else False
+    elif value is not None and value not in members and type(as_time(value)) not in TEMPORAL_TYPES:
+        # Equal values of simple types are also equal in Python, apart from the forms of a time.
+        return None if None in members else False
     result: Truth = False
     for member in members:
         equality = is_equal(value, member)

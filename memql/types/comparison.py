@@ -3,7 +3,8 @@
 A comparison returns null if a null or two types without a common order leave it undecided. Sorting and grouping always
 decide: every value has a position, and null equals null.
 
-Unlike in openCypher, a string that meets a time counts as the time that it spells: see `temporal.texts`.
+Unlike in openCypher, a string that meets a time counts as the time that it spells: see `temporal.texts`. And one
+instant is equal in all zones: a condition would otherwise miss a value that was stored with another offset.
 """
 
 import math
@@ -22,9 +23,11 @@ from memql.types.temporal import (
     LocalDateTime,
     LocalTime,
     Time,
+    datetime_at,
     temporal_sort_key,
     type_name,
 )
+from memql.types.temporal.datetimes import DAY
 from memql.types.temporal.texts import format_time_text, read_time_text
 
 type Truth = bool | None
@@ -44,9 +47,16 @@ def is_equal(left: Datum, right: Datum) -> Truth:
             if left.keys() != right.keys():
                 return False
             return _all_equal(list(left.values()), [right[key] for key in left])
-    if _type_class(left) == _type_class(right):
-        return bool(left == right)
-    return is_text_and_time(left, right) and bool(as_time(left) == as_time(right))
+    if is_text_and_time(left, right):
+        left = as_time(left)
+        right = as_time(right)
+
+    type_class = _type_class(left)
+    if type_class != _type_class(right):
+        return False
+    if type_class in _ZONED_TYPES:
+        return bool(temporal_sort_key(left) == temporal_sort_key(right))
+    return bool(left == right)
 
 
 def is_text_and_time(left: Datum, right: Datum) -> bool:
@@ -144,6 +154,7 @@ _RANKS = {name: rank for rank, name in enumerate(
 )}  # fmt: skip
 _ORDERED_TEMPORAL_TYPES = frozenset({"datetime", "localdatetime", "date", "time", "localtime"})
 """Dates and times, which have an order. Durations have one only in ORDER BY, since months and days vary in length."""
+_ZONED_TYPES = frozenset({"datetime", "time"})
 
 
 def sort_key(value: Datum) -> tuple[Any, ...]:
@@ -177,7 +188,13 @@ def group_key(value: Datum) -> object:
     match value:
         case bool():
             return ("bool", value)
-        case date() | Date() | DateTime() | LocalDateTime() | Time() | LocalTime() | Duration():
+        case DateTime():
+            return ("string", format_time_text(datetime_at(value.nanos, 0)))
+        case Time():
+            nanos = temporal_sort_key(value)
+            # In UTC it may be on the day before or after, where no `Time` is.
+            return ("string", format_time_text(Time(LocalTime(nanos), 0))) if 0 <= nanos < DAY else ("time", nanos)
+        case date() | Date() | LocalDateTime() | LocalTime() | Duration():
             return ("string", format_time_text(value))
         case float() if math.isnan(value):
             return "NaN"

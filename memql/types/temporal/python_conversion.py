@@ -40,19 +40,19 @@ def to_python(value: Temporal | Duration | None) -> TemporalValue | None:
 
 
 def temporal_sort_key(value: TemporalValue) -> Any:
-    """Return the key that sorts values of one type, in either form.
+    """Return the key that sorts values of one type, in either form. One instant has the same key in all zones.
 
     Python's types are handled without conversion, because most sorted values have them.
     """
     match value:
         case datetime():
-            return (value - _EPOCH) // timedelta(microseconds=1) * 1_000, 0, ""
+            return (value - _EPOCH) // timedelta(microseconds=1) * 1_000
         case date():
             return value.toordinal() - _EPOCH.toordinal()
         case Date():
             return value.epoch_day
-        case DateTime() | Time():
-            return value.sort_key
+        case Time():
+            return value.sort_key[0]
         case Duration():
             return value.sort_key
     return value.nanos

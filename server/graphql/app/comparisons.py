@@ -1,6 +1,6 @@
 """The operators of filters, for the values that the typed API compares in another way than MemQL.
 
-MemQL follows Cypher: one instant in two zones is two values, durations have no order, and 7 is not "7".
+MemQL follows Cypher: instants have nanoseconds, durations have no order, and 7 is not "7".
 """
 
 import operator

@@ -93,12 +93,9 @@ def test_values_in_python_types_and_own_types_have_one_order() -> None:
     stored = datetime(2024, 7, 1, 9, tzinfo=UTC)
     texts = ("2024-07-01T09:00:00.000000001Z", "2024-07-01T11:00+02:00")
     values = [create_temporal(DateTime, text, NOW) for text in texts]  # type: ignore[arg-type]
-    assert sorted([values[0], values[1], stored], key=sort_key) == [stored, values[1], values[0]]
-    assert (compare(stored, "<", values[0]), is_equal(stored, values[1]), is_equal(stored, stored)) == (
-        True,
-        False,
-        True,
-    )
+    assert sort_key(stored) == sort_key(values[1]) < sort_key(values[0])
+    assert compare(stored, "<", values[0]) is True
+    assert [is_equal(stored, other) for other in (*values, stored)] == [False, True, True]
     lengths = [Duration(seconds=86_401), Duration(days=30), Duration(months=1), Duration(days=31)]
     assert sorted([lengths[-1], *lengths[:-1]], key=sort_key) == lengths
-    assert len({group_key(each) for each in (*values, stored, *lengths, lengths[0])}) == 7
+    assert len({group_key(each) for each in (*values, stored, *lengths, lengths[0])}) == 6  # Two are one instant.
