@@ -58,7 +58,8 @@ class AsyncDatabase(AsyncQueries):
         the last program that uses it. A warning is logged if it lacks a model that `memql setup` installs.
 
         That server gets `settings`, such as `{"embedder": "none"}`. `program` is the command that starts `memql`; by
-        default that of this installation, or else the one on PATH. Raise `UnavailableError` if it can't be started.
+        default that of this installation, or else the one on PATH. Raise `UnavailableError` if it can't be started,
+        or if a server is running whose settings differ from those that you pass.
 
         With `linger`, that server stays for so many seconds after its last program, so that the next one needn't wait
         for a start. Until then it keeps its settings, and the directory is in use. A temporary directory ignores this.
@@ -71,8 +72,8 @@ class AsyncDatabase(AsyncQueries):
         downloads that model (480 MB), and the server embeds the existing texts in the background.
         """
         model = {name: value for name, value in (("language_model", language_model), ("embedder", embedder)) if value}
-        options = to_options({**PRIVATE_SETTINGS, **(settings or {}), **model})
-        server = LocalServer(path, options, program=program, linger=linger)
+        own_settings = {**(settings or {}), **model}
+        server = LocalServer(path, to_options(PRIVATE_SETTINGS), settings=own_settings, program=program, linger=linger)
 
         connection = AsyncConnection(server, tenant=tenant, timeout=timeout)
         connection.after_start.append(connection.warn_of_missing_models)

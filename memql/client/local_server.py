@@ -30,6 +30,7 @@ from memql.directory_users import has_users, join_users, mark_temporary, open_fo
 
 from .core.errors import GraphqlError, UnavailableError
 from .core.forks import ProcessLock, spawn_lock
+from .server_settings import list_differences
 
 START_SECONDS = 120.0
 """Time for a server to start, the first time on a busy machine."""
@@ -73,7 +74,7 @@ class LocalServer:
     """This program's use of the server of a directory; of a temporary one if `directory` is None. Thread-safe.
 
     If it has to start the server, that gets the `options` of `memql serve`, and stays for `linger` seconds after its
-    last user. `program` is the command that starts `memql`.
+    last user. `program` is the command that starts `memql`. The server must have the `settings`, whoever starts it.
     """
 
     def __init__(
@@ -81,6 +82,7 @@ class LocalServer:
         directory: str | os.PathLike[str] | None = None,
         options: Sequence[str] = (),
         *,
+        settings: Mapping[str, object] | None = None,
         program: Sequence[str] | None = None,
         linger: float = 0,
     ) -> None:
@@ -97,7 +99,11 @@ class LocalServer:
             linger = 0
 
         self.directory = Path(directory or tempfile.mkdtemp(prefix="memql-")).expanduser().absolute()
-        self._options = ["--set=log_level=warning", *options, "--set=processes=1", f"--until-unused={linger}"]
+        self._settings = dict(settings or {})
+        self._options = ["--set=log_level=warning", *options, *to_options(self._settings)]
+        self._options += ["--set=processes=1", f"--until-unused={linger}"]
+        self._checked_holder: _Holder | None = None
+        """The last server that is known to have the settings."""
         self._program = program
         self._mutex = ProcessLock()
         self._user_locks: list[BinaryIO] = []
@@ -138,12 +144,29 @@ class LocalServer:
             message = f"{self.directory} is in use by process {holder.pid} ({holder.command})"
             raise _refuse("DATA_LOCKED", message, "wait until it ends; only a server shares the directory")
         if holder and _responds(holder.url):
-            return self._read_address(holder)
+            return self._join(holder)
         # A server that doesn't respond is about to end.
         deadline = time.monotonic() + STOP_SECONDS
         while holder and _find_holder(self.directory) == holder and time.monotonic() < deadline:
             time.sleep(_POLL_SECONDS)
-        return self._read_address(self._start(while_starting))
+        return self._join(self._start(while_starting))
+
+    def _join(self, holder: _Holder) -> Address:
+        """Return the address of a server. Raise `UnavailableError` if it was started with other settings."""
+        address = self._read_address(holder)
+        if not self._settings or holder == self._checked_holder:
+            return address
+
+        if differences := list_differences(self._settings, address.url, address.key):
+            # A refused program must not keep the server running.
+            while self._user_locks:
+                self._user_locks.pop().close()
+            message = f"a server is running for {self.directory} already, and {'; '.join(differences)}"
+            hint = f"leave these settings out, or end that server (process {holder.pid}) and the programs that use it"
+            raise _refuse("SETTINGS_DIFFER", message, hint)
+
+        self._checked_holder = holder
+        return address
 
     def _start(self, while_starting: Callable[[], object] | None) -> _Holder:
         program = self._program or find_program()
@@ -166,6 +189,7 @@ class LocalServer:
                 # To test the lock now could make the server find it taken.
                 holder = _read_holder(self.directory)
                 if holder != previous and holder.url and _responds(holder.url):
+                    self._checked_holder = holder
                     return holder
                 time.sleep(_POLL_SECONDS)
             process.kill()

@@ -12,9 +12,7 @@ def attach(
     directory: Annotated[str | None, typer.Argument(help="Data directory. Default: a temporary one.")] = None,
     overrides: Annotated[
         list[str] | None,
-        typer.Option(
-            "--set", metavar="NAME=VALUE", help="A setting of the server, if one is started. May be repeated."
-        ),
+        typer.Option("--set", metavar="NAME=VALUE", help="A setting that the server must have. May be repeated."),
     ] = None,
 ) -> None:
     """Keep a server running for a data directory, until standard input ends. The TypeScript client runs this.
@@ -27,8 +25,16 @@ def attach(
 
     if directory == "":
         raise typer.BadParameter("it is empty; leave it out for a temporary one", param_hint="DIRECTORY")
-    options = [*to_options(PRIVATE_SETTINGS), *(f"--set={override}" for override in overrides or ())]
-    with closing(LocalServer(directory, options)) as server, suppress(BrokenPipeError):
+
+    settings: dict[str, str] = {}
+    for override in overrides or ():
+        name, equals, value = override.partition("=")
+        if not equals:
+            raise typer.BadParameter(f"{override!r} has no value: write NAME=VALUE", param_hint="--set")
+        settings[name] = value
+
+    server = LocalServer(directory, to_options(PRIVATE_SETTINGS), settings=settings)
+    with closing(server), suppress(BrokenPipeError):
         for _ in sys.stdin:
             response: dict[str, object]
             try:

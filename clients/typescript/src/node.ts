@@ -13,7 +13,7 @@ import { CONNECTION_OPTIONS } from "./options.js";
 export * from "./index.js";
 
 export interface OpenOptions extends Pick<ConnectOptions, "tenant" | "timeout" | "onWarning"> {
-  /** Settings of the server if one is started, such as `{ embedder: "none" }`. */
+  /** Settings of the server, such as `{ embedder: "none" }`. A running one with others gives `SETTINGS_DIFFER`. */
   readonly settings?: Readonly<Record<string, string | number | boolean>>;
   /** The command that starts `memql`. Default: the one on PATH. */
   readonly program?: readonly string[];

@@ -186,3 +186,28 @@ def test_failures_name_their_cause(tmp_path, monkeypatch):
     with pytest.raises(UnavailableError, match=r"in use by process \d+ \(memql rebuild\)"):
         open_directory(tmp_path)
     lock.close()
+
+
+def test_settings_that_differ_from_those_of_the_running_server_are_refused(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    settings = {"limits.read_rows": "500", "create_tenants": "yes", "embedding.minilm_directory": "models"}
+    settings |= {"backup.interval_minutes": 30, "tls.key": "none"}
+    with open_directory("data", **settings) as first:
+        with open_directory("data", **settings) as second:
+            assert second.url == first.url
+
+        expected = r"(?s)`limits.read_rows` is 500, not 9.*SETTINGS_DIFFER"
+        with pytest.raises(UnavailableError, match=expected) as refusal:
+            open_directory("data", **{"limits.read_rows": 9})
+        with pytest.raises(UnavailableError, match=r"`language_model` is .*, not ollama"):
+            memql.open("data", language_model="ollama", program=["false"])
+        with pytest.raises(UnavailableError, match=r"`embeder` is no setting"):
+            open_directory("data", embeder="none")
+
+        command = [*forked_program(), "attach", "data", "--set", "limits.read_rows=9"]
+        attached = subprocess.run(command, input="\n", capture_output=True, text=True, check=True)
+        assert json.loads(attached.stdout)["errors"][0]["extensions"]["code"] == "SETTINGS_DIFFER"
+
+    # The traceback still refers to the refused client, which must not keep the server running.
+    assert refusal.traceback
+    assert is_free(tmp_path / "data")
