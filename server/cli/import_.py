@@ -74,7 +74,14 @@ def import_files(
     ] = False,
     collection: Annotated[
         str | None,
-        typer.Option(metavar="NAME", help="With --sync: a name for a folder whose path varies. Default: its path."),
+        typer.Option(metavar="NAME", help="With --sync: a name for a folder whose path varies."),
+    ] = None,
+    adopt: Annotated[
+        bool | None,
+        typer.Option(
+            "--adopt/--no-adopt",
+            help="With --sync: whether a file replaces an imported note with its path. Default: if no text is lost.",
+        ),
     ] = None,
     always: Annotated[
         bool | None,
@@ -169,12 +176,16 @@ def import_files(
         from server.cli.importers.folder_sync import FolderSync, sync_folders
 
         syncs = [
-            FolderSync(Path(file), options, domain and domain.upper(), collection, dry_run, strict, wait, always, links)
+            FolderSync(
+                Path(file), options, domain and domain.upper(), collection, dry_run, strict, wait, always, links, adopt
+            )
             for file in files
         ]
         raise typer.Exit(sync_folders(connection, syncs, output_format))
     if collection:
         raise typer.BadParameter("it needs --sync", param_hint="--collection")
+    if adopt is not None:
+        raise typer.BadParameter("it needs --sync and a folder", param_hint="--adopt")
     if links is not None:
         raise typer.BadParameter("it needs --sync and a folder", param_hint="--links")
     if always is not None:

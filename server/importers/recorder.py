@@ -76,7 +76,7 @@ EARLIER_CALLS = "tool calls and results in the part of a session that was record
 """How to name `ImportCounts.earlier_calls` among what was skipped."""
 CHANGED_NOTES = (
     "files have changed since they were imported, and their old paragraphs stay; "
-    "`memql import --sync FOLDER` replaces them"
+    "`memql import --sync --adopt FOLDER` replaces them"
 )
 """The notice for notes and documents if `ImportCounts.has_changed_streams`."""
 

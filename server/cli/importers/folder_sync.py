@@ -9,7 +9,7 @@ from typing import Any, get_args
 import typer
 from rich.progress import TextColumn, TimeRemainingColumn
 
-from memql.errors import Refusal
+from memql.errors import Reason, Refusal
 from server.cli.connection import Client
 from server.cli.importers.document_progress import print_remaining_work, show_document_progress
 from server.cli.importers.input_files import print_refused_line, print_skipped
@@ -17,6 +17,7 @@ from server.cli.options import ConnectionOptions, ExitCode, exit_with_problems
 from server.cli.outdated_answers import print_outdated_answers
 from server.cli.output import OutputFormat, create_progress_bar, print_note, print_rows
 from server.documents.sync.broken_links import FileLink, list_broken_links
+from server.documents.sync.collection_names import choose_collection
 from server.documents.sync.plan import SyncPlan, plan_sync
 from server.documents.sync.stored_documents import (
     REMOVED_QUERY,
@@ -56,6 +57,7 @@ class FolderSync:
     waits: bool | None = None
     always: bool | None = None
     checks_links: bool | None = None
+    adopts: bool | None = None
 
     async def run(self, client: Client) -> dict[str, Any]:
         """Sync the folder and return its row of the result. Exit if that can't be done."""
@@ -113,11 +115,12 @@ class FolderSync:
         return [{"file": link.file, "target": link.target, "isAmbiguous": link.is_ambiguous} for link in links]
 
     async def _plan(self, client: Client) -> tuple[SyncPlan, SyncTarget]:
-        collection = self.collection or decode_path(self.folder.resolve())
+        name = self.collection or decode_path(self.folder.resolve())
         owner = self.options.owner or await find_principal(client)
         if isinstance(owner, Refusal):
             raise ImportAbortedError(owner)
         documents = await list_documents(client, owner=owner)
+        collection = choose_collection(name, {each.collection for each in documents})
         domain = choose_domain(documents, collection, self.domain)
         is_shared = domain == "ORGANIZATION" and not self.options.owner
         if is_shared:  # A colleague may have synced the folder before.
@@ -126,6 +129,9 @@ class FolderSync:
                 shared = await list_documents(client, domain=domain)
                 documents += [each for each in shared if each.owner != owner]
         removed = await list_documents(client, REMOVED_QUERY, domain=domain, **({} if is_shared else {"owner": owner}))
+
+        # A colleague's documents, or the removed ones, may be the only ones that have the name.
+        collection = choose_collection(name, {each.collection for each in (*documents, *removed)})
         own, removed = (
             [each for each in listed if (each.collection, each.domain) == (collection, domain) and each.is_synced]
             for listed in (documents, removed)
@@ -136,12 +142,13 @@ class FolderSync:
             exit_with_problems([f"NO_FILE: {self.folder}: it has no documents, so nothing was changed"], ExitCode.USAGE)
         new_keys = {str(file.source.path): file.keys[0] for file in plan.changed if not file.stored}
         if not self.collection:
-            check_not_moved(documents, collection, new_keys)
+            check_not_moved(documents, self.folder.resolve(), collection, new_keys)
         own_set = set(own)
         _print_namesakes([each for each in documents if each.source in new_keys and each not in own_set])
-        streams = find_by_keys(client, "Stream", owner, list(new_keys.values()), "retiredAt")
-        keys = {node["externalKey"] async for node in streams if not (isinstance(node, Refusal) or node["retiredAt"])}
-        return plan, SyncTarget(collection, self.options.owner, domain, keys, self.always)
+
+        wanted_keys = [key for file in plan.changed if not file.stored for key in file.keys]
+        imported_keys = await _find_stream_keys(client, owner, wanted_keys)
+        return plan, SyncTarget(collection, self.options.owner, domain, imported_keys, self.always, self.adopts)
 
     async def _apply(self, client: Client, plan: SyncPlan, target: SyncTarget) -> SyncWriter:
         # The time left follows from the bytes, since files differ so much in size.
@@ -190,6 +197,18 @@ def sync_folders(connection: ConnectionOptions, syncs: Sequence[FolderSync], out
         exit_with_problems(["INTERRUPTED: what was synced stays; run the same command again to continue"])
     print_rows(rows, output_format, SYNC_COLUMNS)
     return ExitCode.PARTLY if any(row["refused"] for row in rows) else ExitCode.OK
+
+
+async def _find_stream_keys(client: Client, owner: str, keys: Sequence[str]) -> set[str]:
+    """Return those of the keys that a current stream has. Raise `ImportAbortedError`."""
+    stream_keys: set[str] = set()
+    async for node in find_by_keys(client, "Stream", owner, keys, "retiredAt"):
+        if not isinstance(node, Refusal):
+            if not node["retiredAt"]:
+                stream_keys.add(node["externalKey"])
+        elif node.reason is not Reason.NOT_FOUND:  # The first write may create the tenant.
+            raise ImportAbortedError(node)
+    return stream_keys
 
 
 def _print_notice(path: str, text: str) -> None:

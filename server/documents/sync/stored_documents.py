@@ -1,6 +1,5 @@
 """Read which documents a server has already, and decide which of them belong to the folder."""
 
-import os
 from collections import Counter
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
@@ -8,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from memql.errors import Reason, Refusal, conflict
+from server.documents.sync.collection_names import may_have_moved
 from server.graphql_calls import GraphQLClient
 from server.importers.recorder import ImportAbortedError
 
@@ -101,13 +101,13 @@ def choose_domain(documents: Sequence[StoredDocument], collection: str, requeste
     return requested or max(domains, default="USER")
 
 
-def check_not_moved(documents: Sequence[StoredDocument], collection: str, paths: Collection[str]) -> None:
-    """Raise `ImportAbortedError` if a new folder has most files of one that is gone. As a collection of its own, it
-    would leave their old versions current beside the new ones."""
+def check_not_moved(documents: Sequence[StoredDocument], folder: Path, collection: str, paths: Collection[str]) -> None:
+    """Raise `ImportAbortedError` if a new folder has most files of one that may be gone. As a collection of its own,
+    it would leave their old versions current beside the new ones."""
     sizes = Counter(document.collection for document in documents)
     shared = Counter(document.collection for document in documents if document.source in paths)
     for other, count in () if collection in sizes else shared.most_common():
-        if other and 2 * count > sizes[other] and Path(other).is_absolute() and not os.path.exists(other):  # noqa: PTH110
-            message = f"files with these names were synced from {other}, which is not here; nothing was changed"
+        if other and 2 * count > sizes[other] and may_have_moved(other, folder):
+            message = f"files with these names were synced from {other}, which was not found; nothing was changed"
             hint = f"if this is that folder, add --collection '{other}'; if not, add --collection '{collection}'"
             raise ImportAbortedError(conflict("MOVED_FOLDER", message, "", hint))

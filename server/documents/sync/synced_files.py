@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping
 from pathlib import PurePosixPath
 
 from memql.errors import Refusal
+from server.documents.sync.collection_names import is_file_of
 from server.documents.sync.plan import has_digest
 from server.documents.sync.stored_documents import StoredDocument, list_documents
 from server.graphql_calls import GraphQLClient
@@ -46,7 +47,7 @@ class SyncedFiles:
 def _compare_files(input_file: InputFile, documents: Mapping[str, list[StoredDocument]]) -> Iterator[tuple[str, bool]]:
     for source in input_file.sources:
         namesakes = documents.get(source.path.name, [])
-        own = [each for each in namesakes if f"{each.collection}/{each.source}" == os.path.realpath(source.name)]
+        own = [each for each in namesakes if is_file_of(each.collection, each.source, os.path.realpath(source.name))]
         candidates = own or [each for each in namesakes if each.source == str(source.path)]
         is_unchanged = any(has_digest(source, each.digest, input_file.options) for each in candidates)
         if own or is_unchanged:

@@ -3,11 +3,11 @@ that was killed is completed by the next. Removals come last: text that another 
 
 import asyncio
 from collections import Counter, deque
-from collections.abc import AsyncIterator, Callable, Mapping, Sequence
-from dataclasses import dataclass, field
+from collections.abc import AsyncIterator, Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from typing import Any, Literal
 
-from memql.errors import Reason, Refusal
+from memql.errors import Problem, Reason, Refusal
 from server.documents.reading import Document, read_document
 from server.documents.sync.plan import ChangedFile, SyncPlan, digest_file
 from server.documents.sync.puts import REMOVE_MUTATION, Result, put_documents, send_mutation
@@ -35,17 +35,26 @@ CONCURRENT_BATCHES = 2
 Outcome = Literal["added", "adopted", "changed", "unchanged", "removed", "refused", "moved"]
 """What happens to a file. It is adopted if a plain import has recorded a note with its path."""
 
+_NOTE_EXISTS = Problem(
+    "NOTE_EXISTS",
+    "an imported note has this path, and may be another file, so it was not replaced",
+    "",
+    "add --adopt if it is an earlier version of this file, or --no-adopt to keep both",
+)
+
 
 @dataclass(frozen=True, slots=True)
 class SyncTarget:
     """Where documents are put. `imported_keys` are those of the streams there that are no documents yet.
-    Without `always`, each document keeps its flag."""
+    Without `always`, each document keeps its flag. Without `adopts`, a file replaces an imported note only if it has
+    all of its paragraphs."""
 
     collection: str
     owner: str | None
     domain: str
     imported_keys: set[str]
     always: bool | None = None
+    adopts: bool | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -156,9 +165,41 @@ class SyncWriter:
         return _ReadFile(file, input_, sum(len(section.text) for section in document.sections))
 
     async def _put_batch(self, batch: Sequence[_ReadFile]) -> None:
+        batch = list(self._avoid_notes(batch))
+        if self.target.adopts is None:
+            batch = await self._refuse_losses(batch)
+
         results = await self._put([(each.input, each.file.keys[0]) for each in batch])
         for read_file, result in zip(batch, results, strict=True):
             await self._finish_file(read_file, result)
+
+    def _avoid_notes(self, batch: Sequence[_ReadFile]) -> Iterator[_ReadFile]:
+        """Yield the files without the keys of notes that they may not adopt. A spare key is never that of their own."""
+        for read_file in batch:
+            file = read_file.file
+            adoptable_keys = () if self.target.adopts is False else file.keys[:1]
+            keys = [key for key in file.keys if key in adoptable_keys or key not in self.target.imported_keys]
+            if keys:
+                yield replace(read_file, file=replace(file, keys=keys))
+            else:
+                self._refuse([RefusedLine(file.source.locate(), replace(_NOTE_EXISTS, hint="rename the file"))])
+
+    async def _refuse_losses(self, batch: Sequence[_ReadFile]) -> list[_ReadFile]:
+        """Return the files that end no paragraph of an imported note, and finish the others. An import doesn't record
+        its folder, so nothing tells an earlier version of a file from another file with the same path."""
+        imported_keys = self.target.imported_keys
+        safe_files = [each for each in batch if each.file.keys[0] not in imported_keys]
+        adopting_files = [each for each in batch if each.file.keys[0] in imported_keys]
+
+        previews = await self._put([(each.input, each.file.keys[0]) for each in adopting_files], is_preview=True)
+        for read_file, preview in zip(adopting_files, previews, strict=True):
+            if isinstance(preview, Refusal):
+                await self._finish_file(read_file, preview)
+            elif preview["removedSections"]:
+                self._refuse([RefusedLine(read_file.file.source.locate(), _NOTE_EXISTS)])
+            else:
+                safe_files.append(read_file)
+        return safe_files
 
     async def _finish_file(self, read_file: _ReadFile, result: Result) -> None:
         """Count the result of a file's put. If a conversation has its key, try the others."""
@@ -186,8 +227,13 @@ class SyncWriter:
         for document, result in zip(documents, results, strict=True):
             self._count_change(document, result, "changed")
 
-    async def _put(self, inputs: Sequence[tuple[Mapping[str, Any], str]]) -> list[Result]:
+    async def _put(self, inputs: Sequence[tuple[Mapping[str, Any], str]], *, is_preview: bool = False) -> list[Result]:
+        if not inputs:
+            return []
+
         documents = [self._complete_input(input_, key) for input_, key in inputs]
+        if is_preview:
+            documents = [{**document, "dryRun": True} for document in documents]
         return await put_documents(self.client, documents, in_background=self.is_large)
 
     def _complete_input(self, input_: Mapping[str, Any], key: str) -> dict[str, Any]:

@@ -70,7 +70,7 @@ def test_imported_files_have_subjects_and_links(memql, options):
 def test_sync_adopts_an_imported_document(memql):
     memql.import_files(write(memql, "returns.html", "<p>Return it within 30 days."))
     write(memql, "returns.html", "<p>Return it within 14 days.")
-    assert memql.run("import", "--sync", memql.folder / "files").exit_code == ExitCode.OK
+    assert memql.run("import", "--sync", "--adopt", memql.folder / "files").exit_code == ExitCode.OK
     result = memql.run("query", "MATCH (e:Event) RETURN e.content AS text", "--format", "csv")
     assert result.stdout == "text\nReturn it within 14 days.\n"
 

@@ -12,6 +12,7 @@ from server.cli.options import ExitCode
 from server.documents.sync.writer import BATCH_DOCUMENTS
 from tests.harness.clients.command_line import counts, start_command
 from tests.harness.clients.command_line import memql as memql_fixture
+from tests.harness.clients.operations import mutate
 from tests.harness.document_files import create_pdf, draw
 from tests.harness.waiting import MAX_SECONDS
 
@@ -106,7 +107,7 @@ def test_note_and_pdf_with_one_name_replace_their_common_stream(memql):
     (folder / "a.pdf").write_bytes(create_pdf(draw("Slate is heavy.", 500)))
     memql.import_files(folder)
     (folder / "a.pdf").write_bytes(create_pdf(draw("Slate is dark.", 500)))
-    assert sync(memql, folder) == {"adopted": 1, "added": 1}
+    assert sync(memql, folder, "--adopt") == {"adopted": 1, "added": 1}
     assert list_texts(memql) == ["Slate is dark.", "Tin."]
 
 
@@ -146,7 +147,7 @@ def test_sync_adopts_a_plain_import_which_then_adds_nothing(memql):
     folder = write(memql, {"shop/returns.md": RETURNS.format(30)})
     assert "--sync" not in memql.run("import", folder).stderr + memql.run("import", folder).stderr
     assert "--sync" in memql.run("import", write(memql, {"shop/returns.md": RETURNS.format(21)})).stderr
-    assert sync(memql, write(memql, {"shop/returns.md": RETURNS.format(14)})) == {"adopted": 1}
+    assert sync(memql, write(memql, {"shop/returns.md": RETURNS.format(14)}), "--adopt") == {"adopted": 1}
     assert counts(memql.import_files(folder)[0]) == (0, 2, 0)
     assert "DOCUMENT_EXISTS" in memql.run("import", write(memql, {"shop/returns.md": RETURNS.format(7)})).stderr
     for path in (folder / "shop/returns.md", write(memql, {"shop/returns.md": "Never."}, "other")):
@@ -205,3 +206,56 @@ def test_links_that_lead_nowhere_are_reported(memql):
         22,
         {"file": "b.md", "target": "Page 19", "isAmbiguous": False},
     )
+
+
+def test_imported_note_loses_no_paragraph_unless_the_sync_is_told_so(memql):
+    memql.import_files(write(memql, {"a.md": "Tin.\n\nGlue.", "b.md": "Tar."}, "diary"))
+    folder = write(memql, {"a.md": "Slate.\n\nGlue.", "b.md": "Tar.\n\nNails."})
+
+    assert "NOTE_EXISTS" in memql.run("import", "--sync", folder, "--dry-run").stderr
+    assert sync(memql, folder, code=ExitCode.PARTLY) == {"adopted": 1, "refused": 1}
+    assert list_texts(memql) == ["Glue.", "Nails.", "Tar.", "Tin."]
+
+    assert sync(memql, folder, "--no-adopt") == {"added": 1, "unchanged": 1}
+    assert sync(memql, folder) == {"unchanged": 2}
+    assert list_texts(memql) == ["Glue.", "Glue.", "Nails.", "Slate.", "Tar.", "Tin."]
+
+
+def test_readers_do_not_see_the_path_of_the_folder(memql):
+    folder = write(memql, {"a.md": "Tin."}, "layoffs/policies")
+    sync(memql, folder, "--domain", "organization")
+
+    query = "MATCH (s:Stream) RETURN s.metadata AS metadata"
+    output = memql.run("query", query, "--as", "ann", "--format", "json").stdout
+    assert ("policies" in output, "layoffs" in output) == (True, False)
+
+
+@pytest.mark.slow
+def test_folder_that_is_stored_under_its_path_stays_one_collection(memql):
+    """Up to 0.8.0, that was the name of its collection."""
+    folder = write(memql, {"a.md": "Slate."})
+    input_ = {"key": "a", "text": "Tin.", "source": "a.md", "collection": str(folder), "digest": "sync-sha256:0"}
+    with client.open(memql.data) as db:
+        mutate(db, "putDocument", "position", **input_)
+
+    assert sync(memql, folder) == {"changed": 1}
+    assert list_texts(memql) == ["Slate."]
+    assert "MOVED_FOLDER" in memql.run("import", "--sync", moved := folder.rename(memql.folder / "moved")).stderr
+    assert sync(memql, moved, "--collection", folder) == {"unchanged": 1}
+
+
+def test_neighbouring_folders_may_have_the_same_file_names(memql):
+    for language in ("en", "de"):
+        assert sync(memql, write(memql, {"a.md": f"Tin, {language}."}, language)) == {"added": 1}
+
+
+@pytest.mark.slow
+def test_path_of_an_earlier_collection_goes_with_its_documents(memql):
+    folder = write(memql, {"a.md": "Tin."}, "layoffs/policies")
+    input_ = {"key": "a", "text": "Tin.", "source": "a.md", "collection": str(folder), "digest": "sync-sha256:0"}
+    with client.open(memql.data) as db:
+        mutate(db, "putDocument", "position", **input_)
+        mutate(db, "erase", "position", selection={"ids": [document.id for document in db.documents()]})
+
+        assert sync(memql, folder) == {"added": 1}
+        assert "layoffs" not in str(db.graphql("{ documents { nodes { collection } } }"))
