@@ -1,5 +1,6 @@
-"""Name the statements in the tenants' types that a new file would be refused for."""
+"""Name the parts of the tenants' types that a new file would be refused for."""
 
+import re
 from collections.abc import Iterator
 from contextlib import suppress
 
@@ -18,6 +19,8 @@ from server.typedefs.reviews import list_stored_errors
 log = structlog.get_logger(__name__)
 
 _ADVICE = "mend it, and apply the file; until then it keeps its meaning, but no other change of the file is accepted"
+_REVIEWED_WORDS = re.compile(r"Mutation|@\s*(?:mutation|query|exclude)")
+"""A file without these is not parsed for the log, which keeps the opening of its tenant quick."""
 
 
 def check_types(settings: Settings) -> Iterator[Finding]:
@@ -30,14 +33,18 @@ def check_types(settings: Settings) -> Iterator[Finding]:
 
 
 class StoredErrorLog:
-    """Names these statements in the log when a tenant is first opened, so that an upgrade shows them."""
+    """Names these parts in the log when a tenant is first opened, so that an upgrade shows them."""
 
     def __init__(self) -> None:
         self._checked_names: set[str] = set()
 
     def notice_open(self, tenant: Tenant) -> None:
         catalog = tenant.catalog
-        if tenant.name in self._checked_names or catalog.partition != HOME or "Mutation" not in catalog.typedefs:
+        if (
+            tenant.name in self._checked_names
+            or catalog.partition != HOME
+            or not _REVIEWED_WORDS.search(catalog.typedefs)
+        ):
             return
 
         self._checked_names.add(tenant.name)

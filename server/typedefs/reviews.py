@@ -1,4 +1,4 @@
-"""Review all statements of a file, and say what follows for applying it or for a split: refusals and warnings."""
+"""Review a file of types, and say what follows for applying it or for a split: refusals and warnings."""
 
 from collections.abc import Iterator
 from typing import NamedTuple
@@ -14,6 +14,7 @@ from server.typedefs.definitions import ComputedField, OwnField, TypeDefinitions
 from server.typedefs.parser import parse_typedefs
 from server.typedefs.partition_review import PartitionReview
 from server.typedefs.statement_review import Finding, StatementReview
+from server.typedefs.switch_review import list_unprotected_types
 from server.typedefs.tool_review import list_tool_warnings
 
 
@@ -31,13 +32,14 @@ class _Statement(NamedTuple):
 
 
 def review_change(catalog: Catalog, old: TypeDefinitions | None, new: TypeDefinitions) -> Review | Refusal:
-    """Return a refusal for the errors of statements. A file that the tenant has already stays valid."""
+    """Return a refusal for the errors of statements and types. A file that the tenant has already stays valid."""
     findings = list(_list_findings(catalog, new))
     errors = [
         Problem(COMPUTED_FIELD, f"`{statement.name}`: {finding.message}", "", finding.hint, statement.field.span)
         for statement, finding in findings
         if finding.severity == "error"
     ]
+    errors += list_unprotected_types(new)
     if errors and new.text != catalog.typedefs:
         return Refusal(Reason.INVALID, tuple(errors[:MAX_PROBLEMS]))
 
@@ -53,6 +55,7 @@ def review_change(catalog: Catalog, old: TypeDefinitions | None, new: TypeDefini
         if is_caused or finding.severity != "remark":
             review.warnings.append(_format(statement, finding))
 
+    review.warnings.extend(_describe_unprotected_types(new))
     review.warnings.extend(list_tool_warnings(new))
     return review
 
@@ -78,7 +81,12 @@ def list_stored_errors(catalog: Catalog) -> list[str]:
         return []
 
     findings = _list_findings(catalog, types)
-    return [_format(statement, finding) for statement, finding in findings if finding.severity == "error"]
+    errors = [_format(statement, finding) for statement, finding in findings if finding.severity == "error"]
+    return errors + _describe_unprotected_types(types)
+
+
+def _describe_unprotected_types(types: TypeDefinitions) -> list[str]:
+    return [f"{problem.message} ({problem.hint})" for problem in list_unprotected_types(types)]
 
 
 def _list_findings(catalog: Catalog, types: TypeDefinitions) -> Iterator[tuple[_Statement, Finding]]:

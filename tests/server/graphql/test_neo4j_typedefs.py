@@ -3,7 +3,9 @@
 import pytest
 from graphql import build_schema
 
+from memql.catalog.catalog import Catalog
 from server.typedefs.parser import parse_typedefs
+from server.typedefs.reviews import list_stored_errors, review_change
 from tests.harness.clients.typed_api import TypedApi, codes
 
 VERSION_3 = """
@@ -18,7 +20,8 @@ VERSION_3 = """
         others: Int @cypher(statement: "MATCH (e:Event) WHERE e <> this RETURN count(e);")
     }
     interface Entry { id: ID! @id, at: Time! @timestamp }
-    type Boat @node(label: "Vessel", plural: "fleet") @exclude(operations: [UPDATE, DELETE]) {
+    type Boat @node(label: "Vessel", plural: "fleet") @exclude(operations: [UPDATE, DELETE])
+    @access(update: STAFF, delete: STAFF) {
         name: String! @unique(constraintName: "names")
     }
     type Size @exclude { boats: Int! }
@@ -57,8 +60,8 @@ async def test_api_can_be_without_mutations_and_subscriptions(caller):
     api = TypedApi(caller.http)
     await api.apply("""
         extend schema @mutation(operations: []) @subscription(events: [])
-        type Boat @node @query(aggregate: false) { name: String }
-        type Port @node @query(read: false) { name: String }
+        type Boat @node(domain: ORGANIZATION) @query(aggregate: false) { name: String }
+        type Port @node(team: "pilots") @query(read: false) { name: String }
     """)
     schema = await read_schema(api)
     assert set(schema.query_type.fields) == {"boat", "boats"}
@@ -81,3 +84,39 @@ def test_what_is_missing_comes_in_one_list():
     for line, (problem, expected) in enumerate(zip(refusal.problems, advice, strict=True), 1):
         assert problem.span.line == line
         assert expected in problem.hint
+
+
+@pytest.mark.slow
+async def test_operation_that_only_the_api_would_lack_is_refused(caller):
+    api = TypedApi(caller.http)
+    for directives, rule in (
+        ("@node @mutation(operations: [])", "create: STAFF, update: STAFF, delete: STAFF"),
+        ("@node @exclude(operations: [UPDATE, DELETE]) @access(update: STAFF)", "delete: STAFF"),
+        ("@node(domain: ORGANIZATION) @query(read: false)", "read: USER"),
+        ("@node(domain: ORGANIZATION) @exclude", "read: USER"),
+    ):
+        result = await api.try_types(f"type Boat @node {{ name: String }}\ntype Fine {directives} {{ cents: Int }}")
+        (problem,) = result["problems"]
+        assert ("`Fine`" in problem["message"], problem["line"]) == (True, 2)
+        assert f"@access({rule})" in problem["hint"]
+
+    assert codes(await api.try_types("extend schema @mutation(operations: []) type Fine @node { cents: Int }"))
+
+    await api.apply("""
+        type Fine @node @mutation(operations: [CREATE]) @access(update: STAFF, delete: STAFF) { cents: Int }
+        type Port @node(domain: ORGANIZATION) @mutation(operations: []) { name: String }
+    """)
+    ann = api.acting_for("ann", is_end_user=True)
+    await ann.run("CREATE (:Fine {cents: 500})")
+    assert codes(await ann.try_statement("MATCH (f:Fine) SET f.cents = 0")) == ["ACCESS_DENIED"]
+    assert codes(await ann.try_statement("CREATE (:Port {domain: 'organization'})"))
+
+
+def test_stored_file_with_an_unprotected_operation_stays_valid_and_is_named():
+    text = "type Fine @node @mutation(operations: []) { cents: Int }"
+    types = parse_typedefs(text)
+    catalog = Catalog(typedefs=text)
+
+    (error,) = list_stored_errors(catalog)
+    assert "`Fine`" in error
+    assert review_change(catalog, types, types).warnings == [error]
