@@ -346,10 +346,12 @@ class TenantRegistry:
         *,
         replace: bool,
         retire: Callable[[str], Refusal | None] | None = None,
+        complete: Callable[[Path], Refusal | None] | None = None,
     ) -> Refusal | None:
         """Put the tenant that was restored in its workspace into service. Without `replace`, there must be no data of
         that name. Content that was erased in it, or in the tenant `source` of the backup, is erased again.
-        `retire` calls `retire_partition` in the process that has a partition; by default that is this one."""
+        `retire` calls `retire_partition` in the process that has a partition; by default that is this one.
+        `complete` gets the directory of the restored tenant while the current one is closed, to add files to it."""
         if refusal := check_tenant_name(name) or self.source.refuse_replacement():
             return refusal
         workspace = RestoreWorkspace(self.data_directory, name)
@@ -362,6 +364,8 @@ class TenantRegistry:
                 message = f"an earlier restore of `{name}` was interrupted"
                 return conflict("RESTORE_RUNNING", message, "name", "restart the server, which finishes it")
             if workspace.tenant.exists():
+                if complete and (refusal := complete(workspace.tenant)):
+                    return refusal
                 journals = find_journals(self._root, name) | find_journals(self._root, source)
                 self._repeat_erasures(workspace.tenant, journals.values(), actor)
             partitions = workspace.list_current_partitions()

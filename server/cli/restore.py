@@ -35,7 +35,7 @@ def restore(
         typer.Option(metavar="TIME|POSITION", help="Restore the data as recorded at this time or journal position."),
     ] = None,
     replace: Annotated[
-        bool, typer.Option("--replace", help="Replace tenants that have data. What they have is deleted.")
+        bool, typer.Option("--replace", help="Replace tenants that have data. Only their webhooks stay.")
     ] = False,
     rehearse: Annotated[
         bool,
@@ -109,6 +109,7 @@ def restore(
             rows = _rehearse(options.settings, sources, server["keys"])
         else:
             rows = run_client(_waive_key_if_empty(options.loaded_settings), "restore", restore_all)
+            _print_missing_webhooks(options.settings, [row["tenant"] for row in rows])
     except RefusedError as error:
         exit_with_problems(error.refusal.problems)
     print_rows(rows, output_format)
@@ -137,6 +138,15 @@ def _restore_keys(settings: Settings, keys: dict[str, str]) -> None:
             "The API keys and accounts of the backup were not restored, since the data directory has its own. "
             "To get them, restore to an empty one."
         )
+
+
+def _print_missing_webhooks(settings: Settings, tenants: Sequence[str]) -> None:
+    """Name the restored tenants that have kept no webhooks. A backup doesn't tell whether they had any."""
+    from server.webhooks.store import WEBHOOKS_FILE
+
+    names = [name for name in tenants if not (settings.data / "tenants" / name / WEBHOOKS_FILE).exists()]
+    if names:
+        print_note(f"A backup has no webhooks. If there were any, create them again for: {', '.join(names)}.")
 
 
 def _waive_key_if_empty(loaded: LoadedSettings) -> LoadedSettings:

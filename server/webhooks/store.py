@@ -57,8 +57,7 @@ class WebhookFiles:
                 yield name, content, registry.read_position(name)
 
     def read(self, tenant: Tenant) -> dict[str, Webhook]:
-        content = _read_file(tenant.directory)
-        return {} if content is None else decode_webhooks(content)
+        return read_webhooks(tenant.directory)
 
     def update(self, tenant: Tenant, change: WebhookChange) -> None:
         with self._lock:
@@ -68,6 +67,12 @@ class WebhookFiles:
                 file.write(encode_webhooks(webhooks))
             if self._names is not None:
                 self._names.add(tenant.name)
+
+
+def read_webhooks(directory: Path) -> dict[str, Webhook]:
+    """Return the webhooks in the directory of a journal. Raise `RefusedError` if they can't be read."""
+    content = _read_file(directory)
+    return {} if content is None else decode_webhooks(content)
 
 
 def _read_file(directory: Path) -> bytes | None:

@@ -12,6 +12,7 @@ from server.cluster.etcd import Get, prefix_end
 from server.cluster.etcd_client import EtcdClient
 from tests.harness.servers.certificates import certificate
 from tests.harness.servers.etcd_process import find_owner, requires_etcd, run_etcd
+from tests.harness.servers.opened_directory import forked_program
 from tests.harness.servers.server_process import ServerProcess
 from tests.harness.servers.webhook_receiver import CREATE_WEBHOOK, WebhookReceiver
 from tests.harness.waiting import wait_until
@@ -138,3 +139,38 @@ def test_https_receiver_gets_nothing_until_its_certificate_is_trusted(tmp_path, 
         monkeypatch.setenv("SSL_CERT_FILE", str(certificate[0]))
         server.restart()
         assert_complete(server, receiver, ids)
+
+
+@pytest.mark.parametrize("partitions", [None, 2])
+def test_webhooks_outlast_the_replacement_of_their_tenant(tmp_path, partitions):
+    def run(*arguments):
+        command = [*forked_program(), *arguments, tmp_path / "backup", "--data", tmp_path / "data"]
+        return subprocess.run(command, capture_output=True, text=True, check=True).stderr
+
+    create = "mutation ($input: CreateTenantInput!) { createTenant(input: $input) { __typename } }"
+    with WebhookReceiver() as receiver, ExitStack() as stack:
+        server = ServerProcess(tmp_path / "data", webhook_destinations=receiver.url)
+        stack.callback(server.stop)
+        server.start()
+        server.execute(create, input={"name": "team", "partitions": partitions})
+        subscribe(server, receiver, "team")
+
+        receiver.status = 503
+        undelivered = write(server, 1, "team")
+        run("backup")
+        write(server, 1, "team")
+        assert "webhooks" not in run("restore", "--tenant", "team", "--replace")
+
+        assert server.execute("{ webhooks { id } }", "team")["webhooks"]
+
+        receiver.status = 204
+        expected = undelivered + write(server, 1, "team")
+        wait_until(lambda: receiver.ids() == expected)
+
+        # The receiver is now ahead of the backup.
+        run("restore", "--tenant", "team", "--replace")
+        expected += write(server, 1, "team")
+        wait_until(lambda: receiver.ids() == expected)
+
+        assert "no webhooks" in run("restore", "--tenant", "team", "--to", "copy")
+        assert server.execute("{ webhooks { id } }", "copy") == {"webhooks": []}

@@ -21,6 +21,7 @@ from server.graphql.mutations.field import create_mutation
 from server.graphql.tenant_access import TenantAccess
 from server.graphql.types.fields import field, optional_field
 from server.graphql.types.scalars import Position
+from server.webhooks.restore import keep_webhooks
 
 log = structlog.get_logger("memql")
 
@@ -122,7 +123,8 @@ def _restore(name: str, source: str, actor: str, replace: bool, tenants: TenantA
     def retire(journal: str) -> Refusal | None:
         return tenants.maintain(journal, partial(_retire_partition, journal))
 
-    return tenants.registry.restore(name, source, actor, replace=replace, retire=retire)
+    complete = partial(keep_webhooks, tenants.registry.directory(name), source)
+    return tenants.registry.restore(name, source, actor, replace=replace, retire=retire, complete=complete)
 
 
 def _retire_partition(journal: str, tenants: TenantAccess) -> Refusal | None:
