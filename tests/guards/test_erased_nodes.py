@@ -206,8 +206,10 @@ def test_shared_goal_and_tasks_of_a_mutation_outlast_its_caller(db, is_of_caller
 
     query = "MATCH (w:Goal|Task) RETURN w.title, w.owner, w.id ORDER BY w.title"
     shared = read_rows(db.user(BOB), query)
-    owner = ANN if is_of_caller else "memql:organization"
-    assert [row[:2] for row in shared] == [["Release 9.0", owner], ["Ship it", owner], ["Tag it", owner]]
+    for reader, caller in ((db.user(ANN), ANN), (db.user(BOB), "")):
+        owner = caller if is_of_caller else "memql:organization"
+        owners = [row[:2] for row in read_rows(reader, query)]
+        assert owners == [["Release 9.0", owner], ["Ship it", owner], ["Tag it", owner]]
     assert erase_and_compare(db, owner=ANN) == {row[2]: "OTHER_SOURCES" for row in shared}
     assert read_rows(db.user(BOB), query) == shared
 

@@ -89,7 +89,7 @@ class Activity:
 
     def _count_by(self, name: str, column: str) -> tuple[Numbers, Numbers]:
         """Return the values other than 0 that these items have in a column, ascending, and how many have each."""
-        counts = np.bincount(self._view.scope.columns.column(column)[self.items[name].dense_ids])
+        counts = np.bincount(self._view.scope.read_column(column, self.items[name].dense_ids))
         values = np.flatnonzero(counts[1:]) + 1
         return values, counts[values]
 

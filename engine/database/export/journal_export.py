@@ -103,7 +103,7 @@ def create_export(view: ReadView, *, history: bool, vectors: bool) -> Export:
     """Return the export of what the principal of the view may see. Without `history`, it has only the current versions
     of items and relations. The view must show items whatever their valid time."""
     export = replace(_select_contents(view, history=history, vectors=vectors), find_actor=partial(find_actor, view))
-    if view.scope.hides_authors:
+    if view.scope.hides_owners:
         export = replace(export, select_event=_hide_owners(view, export.select_event))
 
     catalog = view.catalog
@@ -219,7 +219,7 @@ def _write_record(record: Record, events: Sequence[Event], ids: ExportedIds, exp
 def _hide_owners(view: ReadView, select_event: EventSelection) -> EventSelection:
     def select(event: Event) -> Event | None:
         selected = select_event(event)
-        if isinstance(selected, ItemRecorded) and view.scope.are_by_others(np.array([selected.dense]))[0]:
+        if isinstance(selected, ItemRecorded) and view.scope.have_hidden_owners(np.array([selected.dense]))[0]:
             return replace(selected, owner="", reason="")
         return selected
 

@@ -168,6 +168,6 @@ def _find_mentions(view: ReadView, entities: Numbers, owner: str | None) -> tupl
     named = np.concatenate([steps.origins, about.origins[right]])
     is_kept = scope.columns.are_of_kinds(memories, ["Memory"])
     if owner is not None:
-        is_kept &= column("owner")[memories] == scope.columns.codes.get(owner, -1)
+        is_kept &= scope.read_column("owner", memories) == scope.columns.codes.get(owner, -1)
     memories, named = np.divmod(np.unique(memories[is_kept] * scope.count + named[is_kept]), scope.count)
     return memories, named

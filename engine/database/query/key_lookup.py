@@ -84,8 +84,8 @@ def find_by_columns(
     roots = scope.columns.column("root")[versions]
     current = scope.last_known_versions(roots) if includes_retired else scope.visible_versions(roots)
     is_match = (versions == current) & (versions > 0)
-    if "owner" in names and scope.hides_authors:
-        is_match &= ~scope.are_by_others(versions)
+    if "owner" in names:
+        is_match &= ~scope.have_hidden_owners(versions)
     if kinds is not None:
         is_match &= scope.columns.are_of_kinds(versions, kinds)
 

@@ -69,6 +69,7 @@ def create_draft_view(
             shared=shared,
             authored=authored,
             present=scope.present,
+            publishers=scope.publishers,
         ),
         "adjacency": view.adjacency.copy_with(columns, list(relations.values()), deleted_relations),
         "limits": view.limits.model_copy(update={"pattern_store": "cache"}),

@@ -77,6 +77,7 @@ def find_entities(
         state
         for state in view.items(versions[versions > 0].tolist())
         if normalized_name in map(normalize_name, item_names(state.kind, state.properties))
+        if not _reveals_owner(query, state)
     ]
 
 
@@ -97,7 +98,13 @@ class _LastKnownItems:
     def items_named(self, query: NameQuery) -> list[ItemState]:
         view = self.view
         last_root = int(view.scope.columns.column("born")[1 : view.scope.count].searchsorted(view.position, "right"))
-        return view.last_known_items(find_roots(view.index.db, query, _code_lookup(view), last_root))
+        items = view.last_known_items(find_roots(view.index.db, query, _code_lookup(view), last_root))
+        return [item for item in items if not _reveals_owner(query, item)]
+
+
+def _reveals_owner(query: NameQuery, item: ItemState) -> bool:
+    """Return whether an item matches only by an owner that the principal may not know."""
+    return not (item.owner or query.includes(item.kind, item.owner, item.domain))
 
 
 def find_item(view: ReadView, reference: ItemReference, context: ReferenceContext) -> ItemState | None:

@@ -140,8 +140,8 @@ class ReadView:
         items = self.item_cache.read(
             numbers.tolist(), have_ended.tolist(), partial(self.scope.columns.read_items, self.index)
         )
-        if self.scope.hides_authors:
-            pairs = zip(items, self.scope.are_by_others(numbers).tolist(), strict=True)
+        if self.scope.hides_owners or self.scope.hides_authors:
+            pairs = zip(items, self.scope.have_hidden_owners(numbers).tolist(), strict=True)
             items = [replace(item, owner="") if is_hidden else item for item, is_hidden in pairs]
         return list(map(self.redact, items)) if self.redact else items
 

@@ -42,7 +42,7 @@ def list_own_versions(scope: Scope, owner: str, *kinds: str) -> Numbers:
     scope = scope.for_owner(owner)
     versions = scope.list_versions(scope.visible_of_kinds(*kinds))
     column = scope.columns.column
-    is_own = column("owner")[versions] == scope.columns.codes.get(owner, -1)
+    is_own = scope.read_column("owner", versions) == scope.columns.codes.get(owner, -1)
     own: Numbers = versions[is_own & ~column("erased")[versions]]
     return own
 

@@ -135,7 +135,7 @@ def _find_facts(view: ReadView, entities: Sequence[ItemState], relation_kind: st
     # A model takes the lines of a profile as its own knowledge and instructions. Shared facts are found by search.
     is_included &= ~isin_sorted(versions, view.scope.shared.granted)
     if owner is not None:
-        is_included &= columns.column("owner")[versions] == columns.codes.get(owner, -1)
+        is_included &= view.scope.read_column("owner", versions) == columns.codes.get(owner, -1)
     facts: Numbers = roots[is_included]
     return facts
 

@@ -140,8 +140,12 @@ class ValueSuppliers:
         was_open = name in _list_open(node, self._files[find_file(self._files, position)], operation)
 
         if node.domain == "organization":
+            # The node lacks an owner that its reader may not know.
+            columns = self._view.scope.columns
+            owner = columns.get_name(int(columns.column("owner")[node.dense]))
+
             # The staff may import a review for its author.
-            writer = node.owner if version.version == 1 else self._actors.read(position)
+            writer = owner if version.version == 1 else self._actors.read(position)
             is_open = any(name in _list_open(node, self._files[-1], it) for it in _OPERATIONS)
             if is_open or (was_open and writer not in self._administrators):
                 return writer

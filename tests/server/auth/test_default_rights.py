@@ -141,6 +141,40 @@ async def test_user_does_not_learn_who_has_borrowed_a_book(caller):
         assert "ida-7" in str(await admin.ask(query, path))
 
 
+OWNER_READS = (
+    "{ items { nodes { owner history { owner } } } }",
+    '{ memql(query: "MATCH (n) RETURN n, n.owner, properties(n)") { ... on MemqlResult { rows } } }',
+    '{ memql(query: "MATCH (n) RETURN n.owner, count(*)") { ... on MemqlResult { rows } } }',
+    "{ analytics { users { principal } } }",
+    "{ export { lines } }",
+)
+OWNER_FILTERS = "{owner: 'ida-7'})", ") WHERE n.owner IN ['ida-7']", ") WHERE n.owner STARTS WITH 'ida'"
+
+
+async def test_user_does_not_learn_who_owns_a_shared_item(caller):
+    admin, ida, jon = TypedApi(caller.http), await create_user(caller, "ida-7"), await create_user(caller, "jon")
+    shared = "domain: 'organization', owner: $caller"
+    statement = f"""CREATE (b:Book {{title: 'Living with HIV', owner: $caller}}),
+        (:Task {{title: 'Order it', {shared}}}),
+        (:Memory {{text: 'A book is wanted', external_key: 'wish', {shared}}}) RETURN b"""
+    wish = f'wish: Book @access(call: USER, writeAs: STAFF) @cypher(statement: """{statement}""")'
+    await admin.apply(TYPES.replace("type Mutation {", f"type Mutation {{ {wish}"))
+    await ida.ask("mutation { wish { __typename } }")
+
+    for reader, count in ((jon, 0), (ida, 3), (admin, 3)):
+        for query in OWNER_READS:
+            assert ("ida-7" in str(await reader.ask(query, "/graphql"))) == bool(count), query
+        assert await reader.ask("{ books { nodes { _owner } } }") == {"nodes": [{"_owner": "ida-7" if count else ""}]}
+
+        matches = await reader.ask('{ items(where: {owner: {eq: "ida-7"}}) { totalCount } }', "/graphql")
+        assert matches == {"totalCount": count}
+        for condition in OWNER_FILTERS:
+            query = f'{{ memql(query: "MATCH (n {condition} RETURN count(n)") {{ ... on MemqlResult {{ rows }} }} }}'
+            assert await reader.ask(query, "/graphql") == {"rows": [[count]]}, condition
+
+    assert await jon.ask('{ item(key: "wish", owner: "ida-7", kind: "Memory") { id } }', "/graphql") is None
+
+
 async def test_customer_does_not_learn_who_has_changed_her_node_or_why(caller):
     admin, ida, hana = TypedApi(caller.http), await create_user(caller, "ida"), await create_user(caller, "hana-7")
     await admin.apply(TYPES)

@@ -52,6 +52,8 @@ class Rights:
         self._lock = threading.Lock()
         self._labelled: LRUCache[object, _LabelledVersions] = LRUCache(_MAX_LABEL_SETS)
         self._accesses: LRUCache[object, _CachedAccess] = LRUCache(_MAX_PRINCIPALS)
+        self._publishers: tuple[int, ...] = ()
+        self._publishers_count = 1
 
     def resolve(self, principal: Principal, catalog: Catalog) -> Principal:
         """Return the principal with its present reach."""
@@ -85,11 +87,25 @@ class Rights:
         """Return what a resolved principal sees. Call it before `index` is used."""
         count = self._columns.count
         shared = self.find_access(principal, now, index)
-        scope = Scope(self._columns, count, position, principal, valid_at, shared=shared)
+        publishers = self._find_publishers(count)
+        scope = Scope(self._columns, count, position, principal, valid_at, shared=shared, publishers=publishers)
         if not (labels := catalog.types.labels_with_authors):
             return scope
         authored = self._find_labelled(catalog.list_own_kinds(), labels, count, index, is_shared=True)
         return replace(scope, authored=authored.versions, present=position)
+
+    def _find_publishers(self, count: int) -> tuple[int, ...]:
+        """Return the codes of the owners of shared streams and events. Only new versions are read."""
+        with self._lock:
+            if self._publishers_count < count:
+                column = self._columns.column
+                rows = slice(self._publishers_count, count)
+                is_published = isin_codes(column("kind")[rows], self._columns.find_codes(("Stream", "Event")))
+                is_published &= column("domain")[rows] == _ORGANIZATION
+
+                self._publishers = tuple({*self._publishers, *column("owner")[rows][is_published].tolist()})
+                self._publishers_count = count
+            return self._publishers
 
     def add_typed_nodes(self, scope: Scope, catalog: Catalog, index: ItemIndex) -> Scope:
         """Return the scope with the typed nodes of all users and teams, and with their authors."""

@@ -21,7 +21,7 @@ from engine.database.projections.columns.version_columns import (
     Rows,
     isin_codes,
 )
-from engine.model.principal import Principal
+from engine.model.principal import CONSOLIDATION_ID, INTERNAL_PREFIX, ORGANIZATION_ID, Principal
 from engine.model.state import NEVER
 
 _MIN_TABLE_LOOKUPS = 4_096
@@ -49,6 +49,8 @@ class Scope:
 
     `authored` has the versions of the shared types that users write, if the tenant has such types. Only the staff sees
     the owner of another's version, or one that has ended by the position `present`.
+
+    `publishers` has the codes of those who own a shared stream or event, which only the staff can write.
     """
 
     columns: Columns
@@ -61,6 +63,40 @@ class Scope:
     shared: SharedAccess = NO_SHARED_ACCESS
     authored: Numbers | None = field(default=None, compare=False)
     present: int = 0
+    publishers: tuple[int, ...] = field(default=(), compare=False)
+
+    @property
+    def hides_owners(self) -> bool:
+        """Whether the principal may not learn who else owns a shared item. The server's workers show it to nobody."""
+        principal = self.principal
+        return not (principal.admin or principal.is_staff or principal.id.startswith(INTERNAL_PREFIX))
+
+    def have_hidden_owners(self, versions: Numbers) -> Mask:
+        """Return which versions have an owner that the principal may not know. An item doesn't have the role of its
+        owner, so that of an employee is hidden like that of another user."""
+        is_hidden = self.are_by_others(versions) if self.hides_authors else np.zeros(len(versions), np.bool_)
+        if not self.hides_owners:
+            return is_hidden
+
+        column = self.columns.column
+        is_shared = column("domain")[versions] == ORGANIZATION_CODE
+        if not is_shared.any():
+            return is_hidden
+
+        owners = column("owner")[versions]
+        is_shown = isin_codes(owners, self._shown_owner_codes)
+
+        # Readers find the memories and facts of a conversation or a document by its owner.
+        is_shown |= column("stream")[versions] > 0
+        is_shown |= isin_codes(owners, self.publishers) & self.columns.are_of_kinds(versions, ("Stream", "Fact"))
+
+        is_hidden |= is_shared & ~is_shown
+        return is_hidden
+
+    @cached_property
+    def _shown_owner_codes(self) -> list[int]:
+        reserved_owners = ORGANIZATION_ID, CONSOLIDATION_ID, *self.columns.team_owners
+        return [*self._owner_codes, *self.columns.find_codes(reserved_owners)]
 
     @property
     def hides_authors(self) -> bool:
@@ -84,7 +120,7 @@ class Scope:
     def read_column(self, name: str, versions: Numbers) -> NDArray[Any]:
         """Return a column as the principal sees it: a hidden owner has the code 0."""
         values: NDArray[Any] = self.columns.column(name)[versions]
-        return np.where(self.are_by_others(versions), 0, values) if name == "owner" and self.hides_authors else values
+        return np.where(self.have_hidden_owners(versions), 0, values) if name == "owner" else values
 
     def _are_past(self, versions: Numbers) -> Mask:
         """An erased version has nothing left to hide, and subscribers must learn of it."""

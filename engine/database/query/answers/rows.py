@@ -9,7 +9,7 @@ import numpy as np
 import orjson
 
 from engine.database.projections.columns.shared_access import unite
-from engine.database.projections.columns.version_columns import Mask, Numbers, isin_codes
+from engine.database.projections.columns.version_columns import Numbers, isin_codes
 from engine.database.query.answers.checks import PROPERTIES_HINT, QueryReads, check_form, refuse_query
 from engine.database.query.batch import Batch, Nodes, RelationChains, Relations
 from engine.database.query.execution import QueryExecution
@@ -96,7 +96,7 @@ def restrict_to_types(
     scope = view.scope
     versions = scope.list_versions(scope.visible_mask)
     codes = [scope.columns.codes.get(owner, -1) for owner in owners]
-    is_own = isin_codes(scope.columns.column("owner")[versions], codes) & ~_have_hidden_authors(view, versions)
+    is_own = isin_codes(scope.columns.column("owner")[versions], codes) & ~scope.have_hidden_owners(versions)
 
     graph = LazyGraph(view, view.now)
     is_kept = np.zeros(len(versions), np.bool_)
@@ -104,10 +104,6 @@ def restrict_to_types(
         is_kept |= TypedNodes(graph, label).contains(versions) & (is_own | (label not in own_labels))
     shared = replace(scope.shared, withheld=unite(scope.shared.withheld, versions[~is_kept]))
     return replace(view, scope=replace(scope, shared=shared))
-
-
-def _have_hidden_authors(view: ReadView, versions: Numbers) -> Mask:
-    return view.scope.are_by_others(versions) if view.scope.hides_authors else np.zeros(len(versions), np.bool_)
 
 
 def round_floats(value: Any) -> Any:

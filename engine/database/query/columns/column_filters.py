@@ -24,6 +24,7 @@ from engine.database.projections.columns.properties import (
     metadata_column_name,
 )
 from engine.database.projections.columns.version_columns import Columns, Mask, Numbers
+from engine.database.projections.columns.visibility import Scope
 from engine.database.query.columns.substrings import find_substring
 from engine.database.query.lazy_values import LazyGraph
 from engine.model.references import DOMAINS
@@ -85,15 +86,27 @@ def compile_condition(expression: Expression, sources: ColumnSources) -> Columna
         if all(part is None for part in parts):
             return None
         return _combine_conditions(expression.operator, [part or all_undecided for part in parts])
-    if sources.graph.view.scope.hides_authors and any(
-        _property_name(part) == "owner" for part in visitor.subexpressions(expression)
-    ):
-        return None  # The column has the owners that the principal may not know.
-    return (
-        _item_column_condition(expression, sources.graph.view.scope.columns, sources.constant)
+
+    scope = sources.graph.view.scope
+    condition = (
+        _item_column_condition(expression, scope.columns, sources.constant)
         or _id_condition(expression, sources)
         or property_condition(expression, sources)
     )
+    if condition and any(_property_name(part) == "owner" for part in visitor.subexpressions(expression)):
+        return _skip_hidden_owners(condition, scope)
+    return condition
+
+
+def _skip_hidden_owners(condition: ColumnarCondition, scope: Scope) -> ColumnarCondition:
+    """The column has owners that the principal may not know. Their items are read, and lack them."""
+
+    def decide(dense_ids: Numbers) -> RowDecisions:
+        rows = condition(dense_ids)
+        is_hidden = scope.have_hidden_owners(dense_ids)
+        return RowDecisions(rows.is_true & ~is_hidden, rows.is_false & ~is_hidden, rows.is_undecided | is_hidden)
+
+    return decide
 
 
 def _item_column_condition(
