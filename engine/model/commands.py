@@ -315,7 +315,7 @@ class SupersedeItem(ItemCommand):
 
 class RetireItem(ItemCommand):
     """Forget an item and, unless `keep_derived` is set, what was derived from it alone. With `echoes`, the sentences
-    that tell or repeat it leave their memories; by default those of a fact do."""
+    that tell or repeat it leave their memories; by default those of a fact do, and the echoes of a message."""
 
     if_version: int | None = None
     reason: str | None = None

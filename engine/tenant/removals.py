@@ -13,6 +13,7 @@ from engine.database.projections.columns.version_columns import Columns
 from engine.database.read.read_options import ANY_TIME
 from engine.database.read.read_view import ReadView
 from engine.database.tenant_interface import TenantInterface
+from engine.database.write.decide.message_versions import WITHDRAWN
 from engine.embedding.passage_embedding import embed_accepted_texts
 from engine.memory.forgetting.item_sentences import ItemSentences
 from engine.memory.withholding.prompt_view import find_withheld_echoes
@@ -29,7 +30,7 @@ from engine.model.commands import (
 )
 from engine.model.documents import is_section
 from engine.model.key_scopes import item_scope
-from engine.model.principal import CONSOLIDATION_ID, RETENTION_ID, Principal
+from engine.model.principal import CONSOLIDATION_ID, INTERNAL_PREFIX, RETENTION_ID, Principal
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from engine.text.corrections import remove_sentences
@@ -44,7 +45,8 @@ def may_remove_sentences(request: CommandRequest) -> bool:
         return False
     if isinstance(command, EraseItem):
         return bool(command.author or command.id or command.ids)
-    return any(isinstance(step, AcceptProposal) or _takes_sentences(step) for step in _list_steps(command))
+    steps = _list_steps(command)
+    return any(isinstance(step, AcceptProposal) or _takes_sentences(step) or _takes_echoes(step) for step in steps)
 
 
 def add_removals(view: ReadView, requests: Sequence[CommandRequest]) -> Iterator[CommandRequest]:
@@ -85,20 +87,49 @@ def list_unread_owners(columns: Columns, requests: Sequence[CommandRequest]) -> 
 def _find_echoes(
     view: ReadView, finder: ItemSentences, command: Command
 ) -> Iterator[tuple[ItemState, ItemState, list[tuple[ItemState, list[str]]]]]:
-    """Yield the messages that repeat what a command erases, each with that item and the sentences that it loses."""
-    if not isinstance(command, EraseItem):
-        return
-    roots = [view.root_of(id_) for id_ in (command.id, *command.ids) if id_]
-    if command.author:
-        columns = view.scope.columns
-        versions = columns.find_versions("author", command.author, view.scope.count)
-        roots = np.unique(columns.column("root")[versions[columns.are_of_kinds(versions, ["Event"])]]).tolist()
+    """Yield the messages that repeat what a command erases, or the messages that it forgets, each with that item and
+    the sentences that it loses."""
+    if isinstance(command, EraseItem):
+        items = _list_erased(view, command)
+        ids = {item.id for item in items}
+    else:
+        items = _list_forgotten_messages(view, command)
+        ids = {_read_event_id(item) for item in items}
 
-    principal = view.scope.principal
-    items = [it for it in view.last_known_items(roots) if not it.erased and principal.can_erase(it.owner, it.domain)]
-    ids = {item.id for item in items}
     for item in (item for item in items[: view.limits.erased_items] if not is_section(item)):
         yield from ((event, item, sentences) for event, sentences in finder.find_repeating_events(item, ids))
+
+
+def _list_erased(view: ReadView, command: EraseItem) -> list[ItemState]:
+    """Return the items that a command selects, with the messages of those that are conversations."""
+    columns, count = view.scope.columns, view.scope.count
+    if command.author:
+        roots = []
+        versions = columns.find_versions("author", command.author, count)
+    else:
+        roots = [view.root_of(id_) for id_ in (command.id, *command.ids) if id_]
+        versions = columns.by_stream.find([root for root in roots if root], count)
+
+    events = versions[columns.are_of_kinds(versions, ["Event"]) & ~columns.are_put_sections(versions)]
+    roots += np.unique(columns.column("root")[events]).tolist()
+
+    principal = view.scope.principal
+    return [it for it in view.last_known_items(roots) if not it.erased and principal.can_erase(it.owner, it.domain)]
+
+
+def _list_forgotten_messages(view: ReadView, command: Command) -> list[ItemState]:
+    """Return the messages, and the memories of messages, that a command forgets with their echoes."""
+    # The server's own commands name all that they hide.
+    if view.scope.principal.id.startswith(INTERNAL_PREFIX):
+        return []
+    targets = (item for item, target in _find_targets(view, command) if _takes_echoes(target))
+    return [item for item in targets if not item.retired and _read_event_id(item)]
+
+
+def _read_event_id(item: ItemState) -> str:
+    """Return the ID of an event, or of the one that a memory quotes; nothing for any other item, such as a note."""
+    id_ = str(item.properties.get("external_key")) if item.kind == "Memory" else item.id
+    return id_ if id_.startswith("evt_") else ""
 
 
 def _find_sentences(
@@ -122,18 +153,20 @@ def _find_forgotten(view: ReadView, command: Command) -> Iterator[tuple[ItemStat
     """Yield the items whose sentences go, each with its command."""
     # Whoever records a fact in place of another one has nothing against its sentence.
     replaces_facts = any(isinstance(step, RememberFact) for step in _list_steps(command))
+    for item, target in _find_targets(view, command):
+        is_gone = item.erased if isinstance(command, EraseItem) and item.kind == "Fact" else item.retired
+        if _takes_sentences(target) and (target.echoes or target.sentence or not replaces_facts) and not is_gone:
+            yield item, target
+
+
+def _find_targets(view: ReadView, command: Command) -> Iterator[tuple[ItemState, RetireItem]]:
+    """Yield the items that a command forgets and that may take something along, each with its step."""
     for step in _list_steps(command):
         target = _read_proposed(view, step) if isinstance(step, AcceptProposal) else step
-        if (
-            isinstance(target, RetireItem)
-            and _takes_sentences(target)
-            and (target.echoes or target.sentence or not replaces_facts)
-        ):
+        if isinstance(target, RetireItem) and (_takes_sentences(target) or _takes_echoes(target)):
             scope = item_scope(target.kind or "Memory", target.owner or view.scope.principal.id)
             root = view.root_of(target.id) if target.id else view.index.root_by_key(scope, target.key or "")
-            for item in view.last_known_items([root]):
-                if not (item.erased if isinstance(command, EraseItem) and item.kind == "Fact" else item.retired):
-                    yield item, target
+            yield from ((item, target) for item in view.last_known_items([root]))
 
 
 def _read_proposed(view: ReadView, command: AcceptProposal) -> Command | Refusal | None:
@@ -150,6 +183,17 @@ def _takes_sentences(command: Command) -> bool:
         return True
     is_derived = str(command.id).startswith(("fact_", "ins_")) or command.kind in ("Fact", "Insight")
     return is_derived and not command.keep_derived if command.echoes is None else command.echoes
+
+
+def _takes_echoes(command: Command) -> bool:
+    """Return whether a command may forget a whole message with its echoes."""
+    if not isinstance(command, RetireItem) or command.sentence is not None:
+        return False
+    is_message = command.id.startswith(("evt_", "mem_")) if command.id else command.kind in (None, "Event", "Memory")
+    if command.echoes is not None:
+        return is_message and command.echoes
+    # A message that an application takes back, as for a retry, is no secret.
+    return is_message and not command.keep_derived and command.reason != WITHDRAWN
 
 
 def _list_steps(command: Command) -> Sequence[Command]:

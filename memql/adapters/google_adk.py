@@ -301,7 +301,7 @@ def _record(
         for recorded in user.conversation(conversation).events():
             id_ = str(recorded.message.get("id"))
             if id_ in rewound or id_.rpartition(_CALL_SEPARATOR)[0] in rewound:
-                user.forget(recorded.id, reason="the session was rewound")
+                user.forget(recorded.id, reason="the session was rewound", echoes=False)
 
     events = [event for event in events if not event.partial and event.id not in rewound]
     with_calls = _select_new_calls(user, conversation, events, calls)

@@ -113,9 +113,9 @@ class AsyncUser(AsyncQueries):
         sentence: str | None = None,
     ) -> None:
         """Forget the item `id`, or the memory with a `key`, with a `reason` for the audit log. No read finds it any
-        more; it stays in the history, and can be undone. A fact takes along its sentence and the assistant's
-        sentences that repeat it, unless `echoes` is false. A message or its memory takes those of the assistant along
-        if `echoes` is true. With `sentence`, a memory loses only the one that has these words, and its echoes.
+        more; it stays in the history, and can be undone. A fact, a message or its memory takes along the
+        assistant's sentences that repeat it, and a fact its own sentence, unless `echoes` is false.
+        With `sentence`, a memory loses only the one that has these words, and its echoes.
         Raise `NotFoundError` if there is none, and `ConflictError` if it is forgotten already."""
         fields = to_reference(id, key) | without_none(reason=reason, echoes=echoes, sentence=sentence)
         if echoes or sentence or (echoes is None and str(id).startswith("fact_")):

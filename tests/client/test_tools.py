@@ -38,12 +38,12 @@ def test_model_searches_remembers_and_forgets(ann):
 
 def test_forgetting_names_what_tells_the_same(ann):
     ann.add(["I am allergic to peanuts.", ("assistant", "Noted: you are allergic to peanuts.")])
-    memory, echo = ann.memories()
+    memory, _ = ann.memories()
     note = {"text": "Avoids peanuts", "sources": [ann.conversation().events()[0].id]}
     note_id = json.loads(ann.tools().call("remember", note))["memory"]["id"]
     result = json.loads(ann.tools().call("forget", {"item": memory.id, "reason": "wrong"}))
     assert result["restatements"] == [{"id": note_id, "text": "Avoids peanuts"}]
-    assert result["echoes"] == [{"id": echo.id, "text": echo.text}]
+    assert (result["echoes"], [each.id for each in ann.memories()]) == ([], [note_id]), "the echo has gone with it"
 
 
 def test_tasks_have_local_times(ann):

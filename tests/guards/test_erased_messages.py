@@ -88,6 +88,60 @@ def test_reply_that_repeats_an_erased_message_is_hidden_and_named(memql_db, ann,
     assert "diabetes" not in read_history(ann)
 
 
+@pytest.mark.parametrize("removal", ["erase", "erase conversation", "forget"])
+def test_distant_echoes_are_hidden_and_unrelated_replies_stay(memql_db, ann, removal):
+    bob = memql_db.user("bob")
+    message, reply = ann.add(to_messages(*ILLNESS), conversation="a").ids
+    ann.conversation("a").append(to_messages("Go on.", "Okay.") * 31)
+    late = ann.add(to_messages("What shall I cook?", "Lentils suit your diabetes."), conversation="a").ids[1]
+    other = ann.add(
+        to_messages("Any dessert?", "Given your type 2 diabetes, skip cake. Try berries."), conversation="b"
+    )
+    unrelated = (
+        *("Which plug does my car need?", "It needs a type 2 cable."),
+        *("What causes type 2 diabetes in cats?", "In cats, type 2 diabetes comes from weight."),
+    )
+    ann.add(to_messages(*unrelated), conversation="c")
+    bob.add(to_messages("Any dessert?", ILLNESS[1]))
+    list_memories(ann)  # A preview doesn't wait for these.
+
+    if removal == "forget":
+        ann.forget(message)
+    elif removal == "erase":
+        retained = erase_and_compare(memql_db, ids=[message])
+        assert retained == dict.fromkeys((reply, late, other.ids[1]), "SOURCE")
+    else:
+        (row,) = ann.query("MATCH (s:Stream {external_key: 'a'}) RETURN s.id AS id")
+        assert erase_and_compare(memql_db, ids=[row["id"]]) == {other.ids[1]: "SOURCE"}
+
+    assert "your diabetes" not in read_as_model(ann, "Do lentils suit me?")
+    assert "your type 2" not in read_as_model(ann, "Should I skip cake?")
+    assert {"Any dessert?", "Try berries.", *unrelated} <= set(list_memories(ann))
+    assert list_memories(bob) == ["Any dessert?", ILLNESS[1]]
+
+
+@pytest.mark.parametrize("way", ["message", "memory", "statement", "without echoes"])
+def test_forgotten_message_takes_its_echoes_along(ann, way):
+    message = ann.add(to_messages(*ILLNESS, *AFTER)).ids[0]
+    match way:
+        case "message":  # Its reply may have no memory yet.
+            ann.forget(message)
+        case "memory":
+            ann.forget(ann.memories()[0].id)
+        case "statement":
+            ann.execute("MATCH (m:Memory {id: $id}) FORGET m", id=ann.memories()[0].id)
+        case "without echoes":
+            ann.forget(message, echoes=False)
+    assert list_memories(ann) == [*(ILLNESS[1:] if way == "without echoes" else ()), *AFTER]
+
+
+def test_forgotten_note_leaves_its_source_and_the_reply(ann):
+    message = ann.add(to_messages(*ILLNESS)).ids[0]
+    list_memories(ann)
+    ann.forget(ann.remember("Has type 1 diabetes", sources=[message]).id)
+    assert list_memories(ann) == list(ILLNESS)
+
+
 def test_reply_to_an_erased_author_is_hidden_and_named(memql_db, ann):
     reply = ann.add(to_messages(*ILLNESS)).ids[1]
     for _ in range(2):

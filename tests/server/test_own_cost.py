@@ -72,6 +72,9 @@ async def chat(user):
     note = await user.remember("Ann has a kiln.")
     await user.update(note.id, "Ann has a blue kiln.")
     await user.forget(note.id)
+    secret, _ = (await user.add([("user", "I have gout."), ("assistant", "Gout hurts.")], conversation="b")).ids
+    await user.add([("user", "Any dessert?"), ("assistant", "Cherries help your gout.")], conversation="c")
+    await user.forget(secret)
     assert hits
     assert await user.facts()
 

@@ -120,8 +120,8 @@ export class User extends Queries {
 
   /**
    * Forgets an `item`, given by its ID or the key of a memory, with a `reason` for the audit log. No read finds it any
-   * more; it stays in the history, and can be undone. A fact takes along its sentence and the assistant's sentences
-   * that repeat it, unless `echoes` is false. A message or its memory takes those of the assistant along if it is true.
+   * more; it stays in the history, and can be undone. A fact, a message or its memory takes along the assistant's
+   * sentences that repeat it, and a fact its own sentence, unless `echoes` is false.
    * With `sentence`, a memory loses only the one that has these words, and its echoes.
    */
   async forget(

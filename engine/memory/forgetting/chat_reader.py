@@ -1,6 +1,6 @@
 """Read the conversations of one owner as the chats in which a plea looks for its matter."""
 
-from collections.abc import Sequence
+from collections.abc import Sequence, Set
 from functools import cached_property
 
 import numpy as np
@@ -10,7 +10,7 @@ from engine.database.read.edited_messages import find_replaced_events, rank_even
 from engine.database.read.hidden_sentences import read_memory_versions
 from engine.database.read.read_view import ReadView
 from engine.database.read.tracked_items import list_own_versions
-from engine.memory.forgetting.chat import SITTING, Chat, ChatMessage, Speaker
+from engine.memory.forgetting.chat import SITTING, Chat, ChatMessage, Speaker, read_terms
 from engine.memory.profiles.own_profile import find_user_names
 from engine.memory.reads.stored_claims import list_derived_claims
 from engine.memory.tracking.turns import PhraseModel
@@ -41,6 +41,7 @@ class ChatReader:
         self._view, self._owner, self._domain, self._model = view, owner, DOMAINS.index(domain), model
         self._messages: dict[str, ChatMessage] = {}
         self._items: dict[ChatMessage, ItemState] = {}
+        self._reply_terms: dict[int, frozenset[str]] = {}
 
     def read(self, item: ItemState) -> ChatMessage:
         """Return the message of an event, or of a memory that quotes none."""
@@ -75,6 +76,19 @@ class ChatReader:
         start = int(pauses.max(initial=0)) if from_start else max(0, index - CHAT_EVENTS)
         return self._read_events(events[start : index + CHAT_EVENTS + 1])
 
+    def find_later_replies(self, message: ChatMessage, terms: Set[str]) -> list[ChatMessage]:
+        """Return what the assistant has said after a message with one of the terms, in any conversation of the owner.
+        The index of texts can't tell, since it lacks the replies that have no memory yet."""
+        item = self._items[message]
+        column = self._view.scope.columns.column
+
+        # An import may record the later conversation first.
+        events = self._events
+        is_later = (column("root")[events] > item.root) | (column("valid_from")[events] > item.valid_from)
+
+        matches = [dense for dense in events[is_later].tolist() if terms & self._read_reply_terms(dense)]
+        return self._read_events(np.array(matches, np.int64))
+
     def list_events(self, stream: int) -> Numbers:
         """Return the roots of all events of a stream, also of ended ones, ascending."""
         columns = self._view.scope.columns
@@ -99,6 +113,12 @@ class ChatReader:
     def is_hidden(self, message: ChatMessage, sentence: AnnotatedSentence) -> bool:
         memory = self.find_memory(message)
         return not still_says(str(memory.properties.get("text")) if memory else "", sentence.text)
+
+    def list_unhidden(self, message: ChatMessage) -> list[AnnotatedSentence]:
+        """Return the statements of a message that nobody has hidden. If it has no memory yet, these are all."""
+        if not self._view.index.memory_root(self._items[message]):
+            return message.statements
+        return [each for each in message.statements if not self.is_hidden(message, each)]
 
     def read_claims(self, message: ChatMessage, sentence: AnnotatedSentence) -> Sequence[Statement]:
         view, event = self._view, self._items[message]
@@ -137,6 +157,20 @@ class ChatReader:
     @cached_property
     def _user_names(self) -> list[str]:
         return find_user_names(self._view, self._owner)
+
+    @cached_property
+    def _events(self) -> Numbers:
+        events = self._list_earlier("Event", None)
+        messages: Numbers = events[~self._view.scope.columns.are_put_sections(events)]
+        return messages
+
+    def _read_reply_terms(self, dense: int) -> frozenset[str]:
+        """Return the terms of an event of the assistant, and none for any other."""
+        if dense not in self._reply_terms:
+            (event,) = self._view.items([dense])
+            is_reply = not (is_from_person(event) or is_transcript_only(event))
+            self._reply_terms[dense] = read_terms(read_content(event)[:_MAX_CHARACTERS] if is_reply else "")
+        return self._reply_terms[dense]
 
     def _find_speaker(self, item: ItemState) -> Speaker:
         if item.kind != "Event":

@@ -59,6 +59,24 @@ def find_echoes(
     return {message: sentences for message, sentences in echoes.items() if sentences}
 
 
+def repeats_from_afar(
+    sentence: AnnotatedSentence, told: AnnotatedSentence, own_terms: Set[str], model: PhraseModel, *, is_secret: bool
+) -> bool:
+    """Return whether a sentence repeats a `told` one from outside its chat. So many replies are compared that neither
+    common words nor a like meaning suffice alone. The user has said the `own_terms` in the chat of the reply."""
+    terms = read_terms(told.text)
+    shared = terms & read_terms(sentence.text)
+    if shared <= own_terms:
+        return False
+
+    # The rest of a long sentence may outweigh a quotation in its vector.
+    if shared == terms and len(terms) > 2:
+        return True
+
+    # One word gives a secret away.
+    return (is_secret or len(shared) > 1) and compare(model, [sentence.text], [told.text]) >= _ALIKE
+
+
 def find_telling_terms(sentences: Iterable[AnnotatedSentence]) -> set[str]:
     """Return the terms of which one is enough to give these sentences away."""
     return {

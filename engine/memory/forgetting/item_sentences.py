@@ -1,7 +1,8 @@
 """Find the sentences that tell or repeat an item which somebody forgets by hand."""
 
-from collections.abc import Iterator, Set
+from collections.abc import Iterator, Sequence, Set
 from functools import cache
+from itertools import takewhile
 
 import numpy as np
 
@@ -21,12 +22,13 @@ from engine.memory.forgetting.chat import (
     read_terms,
 )
 from engine.memory.forgetting.chat_reader import ChatReader
-from engine.memory.forgetting.echoes import find_echoes
+from engine.memory.forgetting.echoes import find_echoes, repeats_from_afar
 from engine.memory.tracking.turns import PhraseModel
 from engine.model.documents import is_section
 from engine.model.state import ItemState
 from engine.model.tracked_items import read_first_memory, read_sort
 from engine.runtime.refusals import unwrap
+from engine.text.annotated_text import AnnotatedSentence
 from engine.text.corrections import find_quoted_sentences, locate_sentences
 from engine.text.event_text import clean_content
 from engine.text.labels.classifier import Vector, find_classifier
@@ -66,24 +68,57 @@ class ItemSentences:
     def find_repeating_events(
         self, item: ItemState, erased_ids: Set[str]
     ) -> Iterator[tuple[ItemState, list[tuple[ItemState, list[str]]]]]:
-        """Yield the messages that repeat an item which is erased, also a forgotten one, each with the sentences that
-        its memory loses. Those with the `erased_ids` go themselves."""
+        """Yield the messages that repeat an item which is erased or forgotten, in any conversation of its owner, each
+        with the sentences that its memory loses. Those with the `erased_ids` go themselves."""
         for reader, told in self._find_told(item, is_any_speaker=True):
             for message in (each for each in told if each.speaker is Speaker.OWNER):
                 chat = reader.read_chat(message, may_have_ended=True)
                 later = chat[chat.index(message) + 1 :] if message in chat else ()
-                if all(each.speaker is Speaker.OWNER or each.id in erased_ids for each in later):
-                    continue
-                for echo, sentences in self._select_echoes(message, told, chat).items():
+                has_replies = not all(each.speaker is Speaker.OWNER or each.id in erased_ids for each in later)
+
+                echoes = dict(self._select_echoes(message, told, chat)) if has_replies else {}
+                for reply in reader.find_later_replies(message, join_terms(told[message])):
+                    if reply not in later and reply.id not in erased_ids:
+                        echoes[reply] = self._select_distant_echoes(reader, reply, message, told, erased_ids)
+
+                for echo, sentences in echoes.items():
                     if sentences and echo.id not in erased_ids:
                         yield reader.find_item(echo), list(_find_memories(reader, {echo: sentences}))
+
+    def _select_distant_echoes(
+        self, reader: ChatReader, reply: ChatMessage, message: ChatMessage, told: Sentences, erased_ids: Set[str]
+    ) -> list[AnnotatedSentence]:
+        """Return the sentences of a reply that repeat a message from outside its chat."""
+        is_secret = self._is_secret(told[message])
+
+        def select(own_terms: Set[str]) -> list[AnnotatedSentence]:
+            return [
+                sentence
+                for sentence in reply.statements
+                if any(
+                    repeats_from_afar(sentence, it, own_terms, self._model, is_secret=is_secret) for it in told[message]
+                )
+            ]
+
+        # Most replies only share a word, and their chats need not be read.
+        if not select(frozenset()):
+            return []
+
+        # The reply may take its words from what a person has said there, which stays.
+        earlier = takewhile(lambda each: each is not reply, reader.read_chat(reply))
+        staying = (each for each in earlier if each is not message and each.id not in erased_ids)
+        spoken = (each for each in staying if each.speaker is not Speaker.ASSISTANT)
+        return select(join_terms(sentence for each in spoken for sentence in reader.list_unhidden(each)))
+
+    def _is_secret(self, sentences: Sequence[AnnotatedSentence]) -> bool:
+        is_health = any(Act.HEALTH in each.labels for each in sentences)
+        return is_health or measure_secrecy(self._model, sentences) >= _SECRET
 
     def _select_echoes(self, message: ChatMessage, told: Sentences, chat: Chat) -> Sentences:
         """Any later word of an illness or a debt gives that away. But a train from Porto doesn't repeat that the user
         lives there, so a later reply needs more of an ordinary statement."""
         echoes, sentences = find_echoes(told, chat, self._model), told[message]
-        is_health = any(Act.HEALTH in each.labels for each in sentences)
-        if is_health or measure_secrecy(self._model, sentences) >= _SECRET:
+        if self._is_secret(sentences):
             return echoes
         replies, terms = find_replies(chat, message), join_terms(sentences)
         return {

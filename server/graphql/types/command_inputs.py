@@ -101,7 +101,8 @@ FIELD_DESCRIPTIONS: Mapping[str, str] = {
     "sentence": "A sentence of a memory, or words that only one of its sentences has. Only that is forgotten, with "
     "what was derived from it and, unless `echoes` is false, what repeats it.",
     "echoes": "Whether the sentences that tell it, and those in which the assistant repeats it, leave their memories "
-    "in the same record. Other sentences stay. By default they do for a fact, unless `keepDerived` is set.",
+    "in the same record. Other sentences stay. By default they do for a fact, a message or its memory, unless "
+    "`keepDerived` is set.",
     "keep_derived": "Whether what was derived from this item alone stays. By default it is forgotten in the same "
     "record, unless a correction leaves its sentence as it was.",
     "kind": "Name of the kind.",
