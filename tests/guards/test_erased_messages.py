@@ -1,5 +1,7 @@
 """An erasure reaches each copy of a message or names it, and a history that is sent again brings none back."""
 
+from itertools import batched
+
 import pytest
 
 from tests.harness.clients.chats import accept_erasures, list_memories, read_as_model, tell, to_messages
@@ -222,6 +224,30 @@ def test_changed_history_brings_nothing_back(ann, change, is_accepted):
     ann.add([*history, "I live in Porto."])
     text = read_as_model(ann, "What do I owe?")
     assert ("barclays" in text, "porto" in text) == (False, True)
+
+
+@pytest.mark.parametrize("removal", ["forget message", "forget memory", "erase"])
+@pytest.mark.parametrize("before", [(), BEFORE], ids=["first", "later"])
+@pytest.mark.parametrize("size", [1, 2, 6])
+def test_history_that_is_appended_after_a_clear_brings_nothing_back(ann, size, before, removal):
+    session = ann.conversation("session")
+    history = to_messages(*before, *DEBT, *AFTER)
+    message = session.append(history)[len(before)]
+    memory = ann.memories()[len(before)].id
+    if removal == "erase":
+        erase_and_compare(ann, ids=[message])
+    else:
+        ann.forget(message if removal == "forget message" else memory, echoes=True)
+
+    for _ in range(2):
+        session.clear()
+        for part in batched(history, size, strict=False):
+            session.append(list(part))
+        assert list_memories(ann) == [*before, *AFTER]
+        assert len(session.messages()) == len(history)
+
+    session.append(DEBT[0])
+    assert list_memories(ann)[-1] == DEBT[0], "she may tell it again"
 
 
 def test_user_may_tell_it_again(ann):

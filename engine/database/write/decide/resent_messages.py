@@ -160,11 +160,18 @@ def mark_copies(
     view: DecisionView, stream: ItemRecorded | ItemState, entries: Sequence[EventInput]
 ) -> list[EventInput]:
     """Return the entries, with the copies of kept-out and forgotten messages kept out of memory, and those of cleared
-    messages at their times. A single turn has no copies: the user may say the same again."""
+    messages at their times. A single turn has copies only at the place of its original: the user may say the same
+    again."""
     marked = list(entries)
+    has_turns = _count_turns(entries) > 1
+
+    copies = _find_cleared(view, stream, entries) if isinstance(stream, ItemRecorded) else {}
+    for index, original in _find_replayed(view, stream, entries):
+        if index not in copies and _was_out_of_memory(view, original, has_turns=has_turns):
+            marked[index] = entries[index].model_copy(update={"consolidate": False})
+
     if isinstance(stream, ItemRecorded):
-        has_turns = _count_turns(entries) > 1
-        for index, original in _find_cleared(view, stream, entries).items():
+        for index, original in copies.items():
             marked[index] = _inherit(view, entries[index], original, has_turns=has_turns)
     elif _is_history(entries) and any(is_client_key(entry.external_key) for entry in entries):
         for index in _find_kept_out(view, stream, entries):
@@ -192,20 +199,66 @@ def _find_cleared(view: DecisionView, stream: ItemRecorded, entries: Sequence[Ev
     roots = sorted(_list_cleared_events(view, stream)) if len(entries) > 1 else []
     if not roots:
         return {}
-    salt, tombstones = digest_stream(stream), view.state_values(CONTENT_STATE)
+    salt = digest_stream(stream)
     originals: dict[float, list[ItemState]] = defaultdict(list)
-    for event in map(view.item_by_root, roots[-view.limits.events_per_command :]):
-        if event.erased or not is_withdrawn(view, event):
-            originals[tombstones.get(event.root) or take_fingerprint(salt, event.properties).content].append(event)
+    for event, content in _read_contents(view, salt, roots[-view.limits.events_per_command :]):
+        originals[content].append(event)
     copies = {
         index: equal.pop()
         for index, entry in reversed(list(enumerate(entries)))
         if entry.role != "system" and (equal := originals[take_fingerprint(salt, dict(entry)).content])
     }
     is_summarized = any(entry.role == "tool" and '"compaction"' in (entry.payload or "") for entry in entries)
-    # `add` makes keys from the words, and is given single turns. `append` writes a transcript.
-    is_appended = all((entry.external_key or "own-").startswith("own-") for entry in entries)
-    return copies if is_summarized or (len(copies) > 1 and is_appended) or _is_history(entries) else {}
+    return copies if is_summarized or (len(copies) > 1 and _is_appended(entries)) or _is_history(entries) else {}
+
+
+def _is_appended(entries: Sequence[EventInput]) -> bool:
+    """`add` makes keys from the words, and is given single turns. `append` writes a transcript."""
+    return all((entry.external_key or "own-").startswith("own-") for entry in entries)
+
+
+def _find_replayed(
+    view: DecisionView, stream: ItemRecorded | ItemState, entries: Sequence[EventInput]
+) -> Iterator[tuple[int, ItemState]]:
+    """Yield the indexes of the entries that are written back after a clear, in calls of any size, each with its
+    original. That has the same words, and follows the same message or none."""
+    roots = sorted(_list_cleared_events(view, stream)) if _is_appended(entries) else []
+    roots = roots[-view.limits.events_per_command :]
+    if not roots:
+        return
+
+    # A conversation that has outgrown the cleared ones has gone on, and its turns shouldn't pay for reading them.
+    recorded = view.stream_items(stream.root, len(roots) + _SLACK) if isinstance(stream, ItemState) else []
+    if len(recorded) >= len(roots) + _SLACK:
+        return
+
+    salt = digest_stream(stream)
+    originals: dict[tuple[float, float], ItemState] = {}
+    last_contents: dict[int, float] = {}
+    for event, content in _read_contents(view, salt, roots):
+        originals[last_contents.get(event.stream, 0), content] = event
+        last_contents[event.stream] = content
+
+    earlier = [content for _, content in _read_contents(view, salt, recorded[-_SLACK:])]
+    previous = earlier[-1] if earlier else 0
+    for index, entry in enumerate(entries):
+        if entry.role == "system":
+            continue
+        content = take_fingerprint(salt, dict(entry)).content
+        # The input of a run has an ID. It is what the user says now, and no part of a history.
+        is_open = entry.consolidate is None and not entry.message_id
+        if is_open and (original := originals.get((previous, content))):
+            yield index, original
+        previous = content
+
+
+def _read_contents(view: DecisionView, salt: float, roots: Sequence[int]) -> Iterator[tuple[ItemState, float]]:
+    """Yield the messages of a transcript among these items, each with the digest of its words."""
+    tombstones = view.state_values(CONTENT_STATE)
+    for event in map(view.item_by_root, roots):
+        is_message = event.kind == "Event" and event.properties.get("role") != "system"
+        if is_message and (event.erased or not is_withdrawn(view, event)):
+            yield event, tombstones.get(event.root) or take_fingerprint(salt, event.properties).content
 
 
 def _inherit(view: DecisionView, entry: EventInput, original: ItemState, *, has_turns: bool) -> EventInput:
