@@ -25,6 +25,7 @@ from engine.model.messages import inherit_metadata
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError, describe_for_log, unwrap
 from memql.catalog.kinds import RULE_KIND, RUN_KIND
+from memql.catalog.partitions import HOME, Partition
 from memql.types.values import Value
 
 log = structlog.get_logger(__name__)
@@ -49,20 +50,39 @@ _RULE_ENDINGS = ("", _SPARES_DOCUMENTS, _SPARES_UPDATES + _SPARES_DOCUMENTS)
 
 def needs_migration(tenant: TenantInterface) -> bool:
     """Return whether the journal lacks the mark, and hasn't been migrated."""
+    return _awaits_migration(tenant, tenant.catalog.partition)
+
+
+def is_rule_outdated(tenant: TenantInterface, id_: str, query: str) -> bool:
+    """Return whether a retention rule has a query that is yet to be renewed, as after a refused write. A partition
+    waits for its home, whose rules it has."""
+    is_migrated = not _awaits_migration(tenant, HOME)
+    templates, endings = (["old"], [_SPARES_DOCUMENTS]) if is_migrated else (list(_RULE_CONDITIONS), _RULE_ENDINGS)
+    renewed_query = _renew_query(query, templates, endings)
+    if renewed_query == query:
+        return False
+
+    with tenant.read_view(WORKER, ANY_TIME) as view:
+        queries = [version.properties.get("query") for version in view.index.read_versions(view.root_of(id_))]
+    is_changed_back = renewed_query in queries and queries[-1] == query
+    return not is_changed_back
+
+
+def _awaits_migration(tenant: TenantInterface, partition: Partition) -> bool:
     with tenant.journal.read_connection() as db:
         if has_mark(ItemIndex(db)):
             return False
-    return tenant.find_previous(MigrateJournal(), WORKER, _create_key(tenant)) is None
+    return tenant.find_previous(MigrateJournal(), WORKER, _create_key(partition)) is None
 
 
 def migrate(tenant: TenantInterface) -> None:
     """Write the repairs. After a refusal, such as for a full disk, the tenant is served, and tries again when it is
-    next opened."""
+    next opened. Until then, the rules that it hasn't renewed don't run."""
     try:
         with tenant.read_view(WORKER, ANY_TIME) as view:
             revisions = [*_revise_rules(view, _RULE_CONDITIONS, _RULE_ENDINGS), *_complete_memories(view)]
         _write(tenant, revisions)
-        unwrap(tenant.write_sync(MigrateJournal(), WORKER, _create_key(tenant)))
+        unwrap(tenant.write_sync(MigrateJournal(), WORKER, _create_key(tenant.catalog.partition)))
     except RefusedError as error:
         log.error("journal not migrated", tenant=tenant.name, problem=describe_for_log(error.refusal))
     else:
@@ -88,9 +108,9 @@ def _write(tenant: TenantInterface, revisions: Sequence[ReviseItem]) -> None:
             unwrap(result)
 
 
-def _create_key(tenant: TenantInterface) -> str:
+def _create_key(partition: Partition) -> str:
     """Each journal needs a key of its own, since a partition gets those of its home too."""
-    return f"migration 1 of {tenant.catalog.partition}"
+    return f"migration 1 of {partition}"
 
 
 def _list_own_versions(view: ReadView, kind: str, end: int | None = None) -> list[int]:

@@ -80,7 +80,7 @@ from engine.runtime.key_locks import KeyLocks
 from engine.runtime.priorities import current_turn
 from engine.runtime.refusals import RefusedError, unwrap
 from engine.runtime.worker import WorkerStatus
-from engine.tenant.migrations import migrate, needs_migration, renew_old_rules
+from engine.tenant.migrations import is_rule_outdated, migrate, needs_migration, renew_old_rules
 from engine.tenant.readiness import Readiness
 from engine.tenant.removals import (
     add_removals,
@@ -236,6 +236,10 @@ class Tenant:
             migrate(self)
         renew_old_rules(self)
         self._lifecycle.resume()
+
+    def is_rule_outdated(self, id_: str, query: str) -> bool:
+        """Return whether a retention rule must not run, because a migration has yet to renew its query."""
+        return is_rule_outdated(self, id_, query)
 
     def _on_commit(self, records: Sequence[Record]) -> None:
         """Pass on the records of a group commit to the projection workers, subscribers and waiting readers."""

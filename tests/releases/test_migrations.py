@@ -21,6 +21,9 @@ pytestmark = pytest.mark.slow
 
 TENANTS = ("default", "shop")
 MIGRATIONS = '{ audit(command: "migrateJournal") { totalCount } }'
+APPLY_RULES = (
+    "mutation { applyRetentionRules(input: {}) { ... on ApplyRetentionRulesPayload { results { problem } } } }"
+)
 RULES = "MATCH (r:RetentionRule) RETURN r.name AS name, r.query AS query"
 
 
@@ -151,6 +154,49 @@ async def test_first_memories_get_the_role_of_their_events(data, open_server):
                 text, limit=1, kinds=["Memory"], weights={"text": 0, "vector": 1, "graph": 0}
             )
             assert hit.text == text
+
+
+def test_first_memories_get_the_metadata_of_their_events(data, tmp_path):
+    """No event of the release's sample has metadata, so one gets some in a copy of its export."""
+    sample = lzma.decompress((FOLDER / "0.1.0" / "export.jsonl.xz").read_bytes()).decode()
+    metadata = json.dumps({"project": "harbour", "page": "x" * 5_000})
+    export = tmp_path / "export.jsonl"
+    export.write_text(sample.replace('"author":"Bob"', f'"author":"Bob","metadata":{metadata}', 1))
+
+    shop = Shop(data, "default")
+    shop.run("import", export)
+    query = (
+        "MATCH (m:Memory) WHERE m.stream IS NOT NULL AND m.metadata IS NOT NULL RETURN m.text, m.metadata, m.version"
+    )
+    assert [tuple(row.values()) for row in shop.query(query)["rows"]] == [
+        ("I drink black coffee every morning, without sugar.", {"project": "harbour"}, 2)
+    ]
+
+
+@pytest.mark.parametrize("has_mark", [False, True], ids=["before 0.8.0", "0.8.0"])
+def test_rule_whose_renewal_was_refused_does_not_run(data, tmp_path, monkeypatch, has_mark):
+    old_query = read_json(FOLDER / "ready-rules.json")["old"][1 if has_mark else 0]
+    shop = Shop(data, "default")
+    source = shop if has_mark else Shop(tmp_path / "source", "default")
+    source.run("query", "REMEMBER (:Memory {text: 'Pinned', pinned: true}) VALID datetime('2020-01-01T00:00:00Z')")
+    source.remember("Stale")
+    source.run("retention", "add", "own", "MATCH (m:Memory {text: 'Stale'}) RETURN m")
+    source.run("retention", "add", "old", old_query)
+    if not has_mark:
+        with monkeypatch.context() as patch:  # An import opens the tenant too.
+            patch.setenv("MEMQL_LIMITS__PROPERTIES_BYTES", "500")
+            import_without_mark(source, shop, tmp_path / "export.jsonl")
+
+    def apply_rules(settings):
+        with open_with_defaults(data, settings) as db:
+            own, old = db.graphql(APPLY_RULES)["applyRetentionRules"]["results"]
+            assert [row["text"] for row in db.query("MATCH (m:Memory) RETURN m.text AS text")] == ["Pinned"]
+        assert own["problem"] is None
+        return old["problem"]
+
+    # The present query is longer than this limit allows.
+    assert "RULE_NOT_MIGRATED" in apply_rules({"limits.properties_bytes": 500})
+    assert apply_rules({}) is None
 
 
 def leave_in_unused_space(path, text):

@@ -21,7 +21,7 @@ from engine.model.partitions import MisplacedWrite
 from engine.model.principal import Principal
 from engine.runtime.refusals import RefusedError, unwrap
 from memql.catalog.kinds import RULE_KIND
-from memql.errors import Reason, Refusal
+from memql.errors import Reason, Refusal, unavailable
 
 REQUEST_SECONDS = 5.0
 """Time after which a request takes no further step."""
@@ -56,6 +56,9 @@ class RetentionRun:
         forgetting: list[tuple[RetentionRule, Iterator[RetentionStep]]] = []
         erasing: list[tuple[RetentionRule, Iterator[RetentionStep]]] = []
         for rule in rules:
+            if problem := self._check_query(rule):
+                yield RetentionStep(rule, problem=problem)
+                continue
             try:
                 forgetting.append((rule, self.forget(rule, select_current_items(self._tenant, rule))))
             except RefusedError as error:
@@ -71,6 +74,17 @@ class RetentionRun:
                 yield from steps
             except RefusedError as error:
                 yield RetentionStep(rule, problem=error.refusal)
+
+    def _check_query(self, rule: RetentionRule) -> Refusal | None:
+        """Refuse a ready rule of an earlier release, which would forget and erase what its present form spares."""
+        try:
+            if not self._tenant.is_rule_outdated(rule.id, rule.query):
+                return None
+        except RefusedError as error:
+            return error.refusal
+        message = f"the rule `{rule.name}` has the query of an earlier release, which forgets too much"
+        hint = "make it anew from its template, or restart the server after mending the refusal in its log"
+        return unavailable("RULE_NOT_MIGRATED", message, hint)
 
     def forget(self, rule: RetentionRule, selection: RuleSelection) -> Iterator[RetentionStep]:
         """Forget the selected items with what depends on them, in as many records as that takes. Raise `RefusedError`
