@@ -90,7 +90,7 @@ def test_reply_that_repeats_an_erased_message_is_hidden_and_named(memql_db, ann,
     assert "diabetes" not in read_history(ann)
 
 
-@pytest.mark.parametrize("removal", ["erase", "erase conversation", "forget"])
+@pytest.mark.parametrize("removal", ["erase", "erase conversation", "forget", "forget sentence"])
 def test_distant_echoes_are_hidden_and_unrelated_replies_stay(memql_db, ann, removal):
     bob = memql_db.user("bob")
     message, reply = ann.add(to_messages(*ILLNESS), conversation="a").ids
@@ -109,6 +109,9 @@ def test_distant_echoes_are_hidden_and_unrelated_replies_stay(memql_db, ann, rem
 
     if removal == "forget":
         ann.forget(message)
+    elif removal == "forget sentence":
+        (row,) = ann.query("MATCH (m:Memory {text: $text}) RETURN m.id AS id", text=ILLNESS[0])
+        ann.forget(row["id"], sentence="diabetes")
     elif removal == "erase":
         retained = erase_and_compare(memql_db, ids=[message])
         assert retained == dict.fromkeys((reply, late, other.ids[1]), "SOURCE")

@@ -52,7 +52,7 @@ class ItemSentences:
         for reader, told in self._find_told(memory) if has_echoes and texts else ():
             for message in (each for each in told if each.speaker is Speaker.OWNER and each.select(texts)):
                 selection = {message: message.select(texts)}
-                yield from _find_memories(reader, self._select_echoes(message, selection, reader.read_chat(message)))
+                yield from _find_memories(reader, self._find_replies(reader, message, selection))
 
     def find_all(self, item: ItemState) -> Iterator[tuple[ItemState, list[str]]]:
         for reader, told in self._find_told(item):
@@ -63,7 +63,7 @@ class ItemSentences:
         """Yield those in which others repeat what the user has told."""
         for reader, told in self._find_told(item):
             for message in (each for each in told if each.speaker is Speaker.OWNER):
-                yield from _find_memories(reader, self._select_echoes(message, told, reader.read_chat(message)))
+                yield from _find_memories(reader, self._find_replies(reader, message, told))
 
     def find_repeating_events(
         self, item: ItemState, erased_ids: Set[str]
@@ -73,17 +73,28 @@ class ItemSentences:
         for reader, told in self._find_told(item, is_any_speaker=True):
             for message in (each for each in told if each.speaker is Speaker.OWNER):
                 chat = reader.read_chat(message, may_have_ended=True)
-                later = chat[chat.index(message) + 1 :] if message in chat else ()
-                has_replies = not all(each.speaker is Speaker.OWNER or each.id in erased_ids for each in later)
-
-                echoes = dict(self._select_echoes(message, told, chat)) if has_replies else {}
-                for reply in reader.find_later_replies(message, join_terms(told[message])):
-                    if reply not in later and reply.id not in erased_ids:
-                        echoes[reply] = self._select_distant_echoes(reader, reply, message, told, erased_ids)
-
-                for echo, sentences in echoes.items():
-                    if sentences and echo.id not in erased_ids:
+                for echo, sentences in self._find_replies(reader, message, told, chat, erased_ids).items():
+                    if echo.id not in erased_ids:
                         yield reader.find_item(echo), list(_find_memories(reader, {echo: sentences}))
+
+    def _find_replies(
+        self,
+        reader: ChatReader,
+        message: ChatMessage,
+        told: Sentences,
+        chat: Chat | None = None,
+        erased_ids: Set[str] = frozenset(),
+    ) -> Sentences:
+        """Return what repeats the `told` sentences of a message: in its chat, and in all later ones."""
+        chat = reader.read_chat(message) if chat is None else chat
+        later = chat[chat.index(message) + 1 :] if message in chat else ()
+        has_replies = not all(each.speaker is Speaker.OWNER or each.id in erased_ids for each in later)
+
+        echoes = dict(self._select_echoes(message, told, chat)) if has_replies else {}
+        for reply in reader.find_later_replies(message, join_terms(told[message])):
+            if reply not in later and reply.id not in erased_ids:
+                echoes[reply] = self._select_distant_echoes(reader, reply, message, told, erased_ids)
+        return {reply: sentences for reply, sentences in echoes.items() if sentences}
 
     def _select_distant_echoes(
         self, reader: ChatReader, reply: ChatMessage, message: ChatMessage, told: Sentences, erased_ids: Set[str]
