@@ -126,11 +126,15 @@ def _use_local_server(options: ConnectionOptions) -> LocalServer:
     from server.config.listener import open_listener
 
     settings = options.settings
-    server_options = [f"--set={override}" for override in options.overrides or ()]
-    server_options += [f"--config={options.config}"] if options.config else []
+    server_options = [f"--config={options.config}"] if options.config else []
     listener = open_listener(settings.host, settings.port)
     if isinstance(listener, Problem):  # A server with another data directory may have this port.
         server_options.append("--port=0")
     else:
         listener.close()
-    return LocalServer(settings.data, server_options)
+
+    # A running server must have these settings too. Its port doesn't matter, since its directory names it.
+    overrides = dict(override.partition("=")[::2] for override in options.overrides or ())
+    if "port" in overrides:
+        server_options.append(f"--set=port={overrides.pop('port')}")
+    return LocalServer(settings.data, server_options, settings=overrides)
