@@ -189,7 +189,9 @@ async def test_missing_resource_is_an_error_of_the_parameters():
 async def test_running_server_with_other_settings_is_refused(tmp_path):
     async with start_application(tmp_path):
         command = [*forked_program(), "mcp", "--data", str(tmp_path), "--set", "limits.read_rows=7"]
-        result = subprocess.run(command, input="", capture_output=True, text=True, check=False, timeout=MAX_SECONDS)
+        result = await asyncio.to_thread(
+            subprocess.run, command, input="", capture_output=True, text=True, timeout=MAX_SECONDS
+        )
     assert result.returncode
     assert re.search(r"SETTINGS_DIFFER.*`limits.read_rows` is \d+, not 7", result.stderr, re.DOTALL)
 
