@@ -14,6 +14,8 @@ _PEERS = "{peers/bin/python} -m bench.peers"
 QUALITY: Mapping[str, Commands] = {
     "opencypher": ("python -m tests.soak.opencypher {openCypher/tck/features} --max-failures 23",),
     "longmemeval": ("python -m bench.longmemeval {longmemeval_s.json} SCRATCH --half held --count 100 --plain",),
+    "years": ("python -m bench.years {years.json} SCRATCH",),
+    "bank": ("python -m bench.bank {bank.json} SCRATCH",),
     "linked": ("python -m bench.passages {linked.json} --tokens 1000",),
     "handbooks": (
         "python -m bench.passages {handbooks.json} --tokens 1000 --only memql --only plain --only well-made",

@@ -1,6 +1,6 @@
 """Read data sets as histories of one user, each with requests and their evidence.
 
-`python -m bench.inputs` builds LoCoMo, BEAM and the diaries. The diaries' requests have no evidence, and are left out.
+`python -m bench.inputs` builds LoCoMo, BEAM, the years and the diaries, whose requests have no evidence.
 The chats that were assembled from LongMemEval, PrefEval and Memora have the same form, but can't be built again.
 """
 
@@ -40,6 +40,8 @@ def read_histories(path: Path) -> list[History]:
     entries = read_entries(path)
     if "qa" in entries[0]:
         return list(_read_locomo(path, entries))
+    if "orders" in entries[0]:
+        return list(map(_read_years, entries))
     return [(_read_sessions if "sessions" in entry else _read_beam)(entry) for entry in entries]
 
 
@@ -58,6 +60,18 @@ def _read_sessions(entry: Mapping[str, Any]) -> History:
     ]
     changes = {(each["outdated"][0], each["evidence"][0]) for each in entry["questions"] if "outdated" in each}
     return History(conversations, requests, sorted(changes))
+
+
+def _read_years(entry: Mapping[str, Any]) -> History:
+    conversations = [
+        [{"id": message["id"], "role": "user", "content": message["text"], "time": message["time"]}]
+        for message in entry["messages"]
+    ]
+    requests = [
+        Request(order["text"], "order", messages=frozenset(id_ for fact in order["facts"] for id_ in fact["messages"]))
+        for order in entry["orders"]
+    ]
+    return History(conversations, requests)
 
 
 def _read_beam(entry: Mapping[str, Any]) -> History:

@@ -1,7 +1,8 @@
-"""What counts as found in the figures on calls, on the shop and on names."""
+"""What counts as found in the figures on calls, the shop, names, long histories and the bank."""
 
 import pytest
 
+from bench import bank, years
 from bench.mentions import link_exact_titles, score_links
 from bench.runs import MAX_TOKENS, CallDetector, Chunks, has_value
 from bench.shop.__main__ import has_orders, has_rules
@@ -59,3 +60,21 @@ def test_exact_titles_link_the_longest_unique_one_and_allowed_films_do_not_count
     assert links == [{1, 4}]
     assert results["precision"] == [True]
     assert results["recall"] == [True, False]
+
+
+@pytest.mark.parametrize(
+    ("context", "scores"),
+    [
+        ("[1] Ann: Here is the new rule.…", (True, False)),
+        ("[1] Ann: Here is the new rule. Returns take 45 days now.", (True, True)),
+        ("[1] Ann: Returns of old took 45 days.", (False, False)),
+    ],
+)
+def test_an_announcement_is_found_and_not_complete(context: str, scores: tuple[bool, bool]) -> None:
+    fact = {"statement": "Returns take 45 days.", "messages": ["m"]}
+    assert years.score_fact(fact, {"m": "Here is the new rule. Returns take 45 days now."}, context) == scores
+
+
+def test_a_line_of_a_page_counts_only_if_that_page_is_quoted() -> None:
+    pages = {"gold": "No fee\nGold!!", "blue": "No fee\nBlue!!"}
+    assert bank.score_context(pages, {"gold", "blue"}, "No fee. Gold!", {"gold"}) == (0.5, 0.5)
