@@ -4,7 +4,7 @@ For a question: who said it, when it was said, what time it tells of, how long i
 itself. For any search: how important it is, how recent, and how much it is used.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import datetime
 from functools import partial
@@ -29,6 +29,7 @@ _MAX_NEAR_SPAN = 7 * DAY
 """Longest time span in a question to which that applies."""
 _MAX_TEXT_LENGTH = 2_000
 """Characters from which only the best passage of a text is searched for times."""
+_SPAN_BYTES = 150
 DEFAULT_IMPORTANCE = 0.5
 """That of an item without one, so that it ranks above those that are known to be unimportant."""
 
@@ -37,16 +38,10 @@ DEFAULT_IMPORTANCE = 0.5
 class _Account:
     """What an item tells: its text, when it was said, and when it happened, if that is recorded."""
 
+    dense: int
     text: str
     moment: int
     happened: TimeSpan | None
-
-    def tells_of(self, spans: Sequence[TimeSpan]) -> bool:
-        """Return whether the item tells of something that happened in one of these time spans. "In May" has one for
-        each year that a tenant tells of."""
-        times = [self.happened] if self.happened else []
-        times += (time for time in find_time_spans(self.text, self.moment) if time.end - time.start <= _MAX_DATE_SPAN)
-        return any(span.overlaps(time, DAY if span.end - span.start <= DAY else 0) for time in times for span in spans)
 
 
 class QuestionBoosts:
@@ -56,6 +51,7 @@ class QuestionBoosts:
         self._view = view
         self._question = question
         self._passage_query = passage_query
+        self._erasure_count = view.scope.columns.erasure_count
         self._accounts: dict[bytes, list[_Account]] = {}
 
     def boosts(self, candidates: DenseIds, question_shares: Scores, weights: Mapping[str, float]) -> list[Boost]:
@@ -95,8 +91,26 @@ class QuestionBoosts:
 
     def _match_accounts(self, dense_ids: DenseIds) -> list[bool]:
         """Return whether each item tells of a time that the question asks about."""
+        return [self._tells_of_asked_time(account) for account in self._read_accounts(dense_ids)]
+
+    def _tells_of_asked_time(self, account: _Account) -> bool:
+        """A question about "May" has a time span for each year that a tenant tells of."""
+        times = [*([account.happened] if account.happened else []), *self._find_dates(account)]
         spans = self._question.time_spans
-        return [account.tells_of(spans) for account in self._read_accounts(dense_ids)]
+        return any(span.overlaps(time, DAY if span.end - span.start <= DAY else 0) for time in times for span in spans)
+
+    def _find_dates(self, account: _Account) -> list[TimeSpan]:
+        """Return the times that a text names. To read them takes longer than the rest of a search, so they are cached.
+        The key has the text's hash, since a read may have another passage of it, or lack withheld words."""
+        cache = self._view.item_cache
+        key = "dates", account.dense, hash(account.text)
+        if isinstance(cached := cache.find_analysis(key), list):
+            return cached
+
+        times = find_time_spans(account.text, account.moment)
+        dates = [time for time in times if time.end - time.start <= _MAX_DATE_SPAN]
+        cache.add_analysis(key, dates, _SPAN_BYTES * len(dates), self._erasure_count)
+        return dates
 
     def _names_time(self, dense_ids: DenseIds) -> list[bool]:
         accounts = self._read_accounts(dense_ids)
@@ -113,7 +127,8 @@ class QuestionBoosts:
             for index, passage in zip(long_texts, passages, strict=True):
                 texts[index] = passage.text if passage else ""
             accounts = [
-                _Account(text, item.valid_from, _happened_span(item)) for item, text in zip(items, texts, strict=True)
+                _Account(item.dense, text, item.valid_from, _happened_span(item))
+                for item, text in zip(items, texts, strict=True)
             ]
             self._accounts[dense_ids.tobytes()] = accounts
         return accounts
