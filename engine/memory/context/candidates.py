@@ -1,4 +1,4 @@
-"""Step 1: score the sentences that a request may need, by their own meaning and words and by their message.
+"""Score the sentences that a request may need, by their own meaning and words, their passage and their message.
 
 A context scores hundreds of sentences, so each signal is an array with an entry for each of them.
 """
@@ -20,6 +20,7 @@ from engine.memory.context.corpus import Corpus
 from engine.memory.context.history import History
 from engine.memory.context.messages import Sentence
 from engine.memory.context.model_notes import add_note_matches, match_notes
+from engine.memory.context.passages import Passages, measure_length, read_passage_signals
 from engine.memory.context.request import Request
 from engine.model.documents import is_section
 from engine.model.state import ItemState
@@ -30,13 +31,17 @@ from engine.text.speakers import is_from_person
 
 _MIN_MESSAGES, _TOKENS_PER_MESSAGE = 30, 25
 """The sentences of the best 30 + tokens / 25 hits are scored."""
+_CHARACTERS_PER_HIT = 450
+"""Long messages are read only up to this mean length, the best first. Few of them fit into a prompt."""
 _MAX_SPOKEN_CHARACTERS = 4_000
 """Of a longer message, as of an assistant's reply, only the best passage competes."""
-_USUAL_CHARACTERS = 100
 _MIN_RELEVANCE = 0.2
 """Twice that of a hit."""
 _CLEAR_SIGNAL = 0.4
+_QUESTIONS = tuple(ask for ask in Ask if ask not in (Ask.DRAFT, Ask.GENERAL))
 _OWN_LIFE = (Act.ABOUT, Act.EVENT, Act.CHANGE, Act.INSTRUCTION)
+_REWEIGHED_FOR_ORDERS = ("bias", "words", "behind in its message")
+"""An order needs a whole passage, so it matters less which of its sentences resembles the order."""
 
 type _Values = NDArray[np.float64]
 
@@ -53,6 +58,11 @@ class Candidate:
     is_between_people: bool = False
     min_score: float = -math.inf
     bridge: Sentence | None = None
+
+    @property
+    def order(self) -> float:
+        """How certain it is that the request gives the agent work, and asks for no answer or advice."""
+        return self.signals.get("bias, for an order", 0)
 
     @property
     def resemblance(self) -> float:
@@ -107,6 +117,11 @@ def _score_messages(
         "own life, for an open request": openness * np.array([_measure_own_life(each) for each in sentences]),
         **_read_signals(sentences, request, needs),
     }
+    order = 0 if hits.is_between_people else 1 - math.sqrt(request.labels.find_max(_QUESTIONS))
+    order_signals = {name: signals[name] for name in _REWEIGHED_FOR_ORDERS}
+    order_signals |= read_passage_signals(corpus, Passages(), sentences)
+    signals |= {f"{name}, for an order": order * values for name, values in order_signals.items()}
+
     relevances, is_between_people = hits.read_relevances(rows, cosines), (rows >= 0) & hits.is_between_people
     if request.min_relevance is not None:
         is_relevant = relevances >= request.min_relevance
@@ -144,12 +159,12 @@ def _find_messages(corpus: Corpus, request: Request, ranking: Ranking, history: 
     count, query, view = count_hits(request), corpus.query, corpus.view
     hits = corpus.select(ranking.dense_ids)
     is_shared = np.isin(hits, view.scope.shared.granted)
-    found = [hits[~is_shared][:count], hits[is_shared][:count]]
+    found = [_take_best(corpus, hits[~is_shared], count), _take_best(corpus, hits[is_shared], count)]
     if query.vector is not None:
         by_sentence = view.stores.vectors.search(
             query.model + SENTENCES, query.vector, mask=corpus.keep, limit=count // 2, within=view.scope.rows
         )
-        found.append(corpus.select(unwrap(by_sentence)[0]))
+        found.append(_take_best(corpus, corpus.select(unwrap(by_sentence)[0]), count // 2))
     needs, lasting = _read_needs(request), to_signal(history.read_probabilities(*LASTING))
     signals = {
         "meaning": history.request_matches,
@@ -161,7 +176,20 @@ def _find_messages(corpus: Corpus, request: Request, ranking: Ranking, history: 
         "task": needs[Ask.TASKS] * to_signal(history.read_probabilities(*TASKS)),
     }
     scores = np.sum([SENTENCE_WEIGHTS[name] * values for name, values in signals.items()], axis=0)
-    return np.unique(np.concatenate([*found, history.rows["dense"][history.sort_rows(scores)[: count // 2]]]))
+    found.append(_take_best(corpus, history.rows["dense"][history.sort_rows(scores)[: count // 2]], count // 2))
+    return np.unique(np.concatenate(found))
+
+
+def _take_best(corpus: Corpus, dense_ids: Numbers, count: int) -> Numbers:
+    """Return the first `count` versions, or fewer if they are long. Of a reply, only one passage is read."""
+    view = corpus.view
+    lengths = [
+        min(len(view.catalog.text_of(item.kind, item.properties)), _MAX_SPOKEN_CHARACTERS)
+        if is_from_person(item)
+        else 0
+        for item in view.items(dense_ids[:count].tolist())
+    ]
+    return dense_ids[: min(count, np.searchsorted(np.cumsum(lengths), count * _CHARACTERS_PER_HIT) + 1)]
 
 
 def read_sentences(corpus: Corpus, items: Sequence[ItemState]) -> Iterator[Sentence]:
@@ -214,11 +242,6 @@ class Hits:
         return np.where(rows < 0, cosines, np.where(relevances == 0, 0, np.maximum(cosines, relevances)))
 
 
-def measure_length(sentence: Sentence) -> float:
-    """Return the logarithm of a sentence's length beyond a usual one."""
-    return math.log(max(len(sentence.visible_text), _USUAL_CHARACTERS) / _USUAL_CHARACTERS)
-
-
 def _read_needs(request: Request) -> dict[Ask, float]:
     """Return how certain it is that the request asks for each thing."""
     needs = {ask: to_signal(request.labels[ask]) for ask in Ask}
@@ -245,7 +268,7 @@ def _read_form(sentence: Sentence) -> tuple[float, ...]:
     is_reply = bool(message.role) and not message.is_by_person
     is_not_meant = message.is_by_person and not sentence.is_meant
     return (
-        measure_length(sentence), sentence.asks, sentence.has(cues.NUMBER), not message.item.stream,
+        measure_length(len(sentence.text)), sentence.asks, sentence.has(cues.NUMBER), not message.item.stream,
         not sentence.is_prose, is_reply, is_not_meant, sentence.is_about_speaker,
     )  # fmt: skip
 

@@ -1,19 +1,20 @@
 """Write the context for a request: the user's own words, found and dated, for the agent's model to judge.
 
 hits of the search
-  → candidates         sentences with their scores                     history, candidates
+  → candidates         sentences with their scores                     history, candidates, passages
   → need               how many of them the request may get            memory_need
   → documents          sections that are always wanted, or needed      documents/
-  → pinned lines       what every prompt gets                          pinned_lines, profile_facts, statements/
+  → pinned lines       what every prompt gets, and what is a guess     pinned_lines, pin_priorities, statements/
   → state              lists, sums and threads from tracked items      state/
   → nodes              the typed nodes that the request is about       records/
   → calls              what the agent did with its tools               calls/
   → noted items        the facts and plans of a language model         noted_items
   → portrait           work, home, household and present tastes        portrait, session_start
-  → later statements   what the owner said later about the same        later_statements, changes
   → sources            all of these in one table, with their shares    sources
-  → selection          units of sentences that fit into the budget     omissions, selection, surroundings, draft
-  → text               numbered lines under their days                 text, relative_dates
+  → offers             sentences, passages and whole texts             quotations, omissions, documents/selection
+  → packer             those that gain most for each token             packer
+  → units              what they need, and what was said later         selection, surroundings, later_statements
+  → text               numbered lines under their days                 draft, text, relative_dates
 """
 
 from collections.abc import Mapping, Sequence

@@ -20,7 +20,7 @@ from engine.runtime.refusals import unwrap
 from engine.text.labels.classifier import load_word_classifier
 from engine.text.labels.labels import COLUMNS, SUBJECT_COLUMNS, Act, Label, Labels, Probabilities, Subject
 
-NEWEST_MEMORIES = 2_000
+NEWEST_MEMORIES, _NEWEST_SENTENCES = 2_000, 4_000
 _OLDER_MEMORIES = 150
 """Older memories that each store returns for a label."""
 _LABEL_WORDS = 40
@@ -39,14 +39,25 @@ class Histories:
         if owner not in self._histories:
             corpus = self._corpus
             dense_ids = corpus.select_memories(corpus.view.scope.list_versions(corpus.keep), owner)
-            if len(dense_ids) > NEWEST_MEMORIES:
+            newest = self._select_newest(owner, dense_ids)
+            if len(newest) < len(dense_ids):
                 older = np.zeros(len(corpus.keep), np.bool_)
-                older[dense_ids[:-NEWEST_MEMORIES]] = True
+                older[dense_ids[: -len(newest)]] = True
                 found = (each for label in self._labels for each in self._search(label, older))
                 hits = corpus.select_memories(self._hits, owner)
-                dense_ids = np.unique(np.concatenate([dense_ids[-NEWEST_MEMORIES:], hits, *found]))
+                dense_ids = np.unique(np.concatenate([newest, hits, *found]))
             self._histories[owner] = History(corpus, owner, corpus.select(dense_ids))
         return self._histories[owner]
+
+    def _select_newest(self, owner: str, dense_ids: Numbers) -> Numbers:
+        """Return the last of these ascending versions: fewer of them if they are long."""
+        newest = dense_ids[-NEWEST_MEMORIES:]
+        sentences = read_table(self._corpus, owner, self._corpus.select(newest)).rows["dense"]
+        if len(sentences) <= _NEWEST_SENTENCES:
+            return newest
+
+        sentences = np.sort(sentences[np.isin(sentences, newest)])
+        return newest[newest >= sentences[-_NEWEST_SENTENCES]] if len(sentences) > _NEWEST_SENTENCES else newest
 
     def _search(self, label: Label, mask: Mask) -> Iterator[Numbers]:
         """Yield the memories that are likeliest to have a label. The classifier is linear, so its weights are a

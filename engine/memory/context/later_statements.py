@@ -1,4 +1,4 @@
-"""Step 2: find what the same owner later said about the same thing.
+"""Find what the same owner later said about the same thing.
 
 Whether it ends the earlier statement is left to the model that reads both with their dates: neither rules nor small
 entailment models can tell.
@@ -6,12 +6,13 @@ entailment models can tell.
 
 import math
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
 
+from engine.database.projections.vectors.nearest import UnitVectors
 from engine.database.read.edited_messages import rank_memories
 from engine.database.search.weights import LATER_WEIGHTS, SELECTION_WEIGHTS
 from engine.memory.context.history import Histories, History
@@ -56,13 +57,22 @@ class LaterStatements:
         self._comparisons: dict[str, Comparison] = {}
         self._found: dict[Sentence, list[LaterStatement]] = {}
 
+    def prepare(self, statements: Sequence[Sentence]) -> None:
+        """Compare the vectors of several statements at once, which takes little longer than for one."""
+        new = [each for each in statements if each not in self._found]
+        for owner in {each.message.item.owner for each in new}:
+            self._find_comparison(owner).prepare([each for each in new if each.message.item.owner == owner])
+
     def find(self, earlier: Sentence) -> list[LaterStatement]:
         """Return the later statements, the likeliest first, and at most one of each message."""
         if earlier not in self._found:
-            if (owner := earlier.message.item.owner) not in self._comparisons:
-                self._comparisons[owner] = Comparison(self._histories.read(owner))
-            self._found[earlier] = list(self._comparisons[owner].find_later(earlier))
+            self._found[earlier] = list(self._find_comparison(earlier.message.item.owner).find_later(earlier))
         return self._found[earlier]
+
+    def _find_comparison(self, owner: str) -> Comparison:
+        if owner not in self._comparisons:
+            self._comparisons[owner] = Comparison(self._histories.read(owner))
+        return self._comparisons[owner]
 
     def find_likely(self, earlier: Sentence, is_dated: bool) -> Iterator[Sentence]:
         """Yield those without which a statement is never shown: the most certain one and the newest, and then theirs,
@@ -129,6 +139,12 @@ class Comparison:
             "length": np.log(np.maximum(history.rows["term_count"], _USUAL_TERMS) / _USUAL_TERMS),
             "question": history.rows["question"],
         }
+        self._cosines: dict[Sentence, UnitVectors] = {}
+
+    def prepare(self, statements: Sequence[Sentence]) -> None:
+        if new := [each for each in statements if each not in self._cosines]:
+            vectors = np.array([self._corpus.read_vector(each) for each in new])
+            self._cosines.update(zip(new, vectors @ self._history.vectors.T, strict=True))
 
     def find_later(self, earlier: Sentence) -> Iterator[LaterStatement]:
         scores = sum(LATER_WEIGHTS[name] * values for name, values in self.read_signals(earlier).items())
@@ -162,7 +178,8 @@ class Comparison:
             names[matches if term in earlier.names else matches[is_name]] = 1
         vector = corpus.read_vector(earlier)
         overlaps = common / np.sqrt(np.maximum(len(terms) * rows["term_count"], 1))
-        similarities = corpus.convert_similarities(history.vectors @ vector)
+        self.prepare([earlier])
+        similarities = corpus.convert_similarities(self._cosines.pop(earlier))
         subjects = to_signal(history.match_subjects(earlier.labels))
         has_vectors = self._has_vector & vector.any()
         pronouns = [pronoun for pronoun, people in cues.PEOPLE.items() if earlier.has(people)]

@@ -7,7 +7,7 @@ matches alone, since advice needs what doesn't resemble it. So both count.
 import math
 from collections.abc import Sequence
 
-from engine.database.search.weights import NEED_WEIGHTS
+from engine.database.search.weights import NEED_WEIGHTS, SELECTION_WEIGHTS
 from engine.memory.context.candidates import Candidate
 from engine.memory.context.request import USUAL_TOKENS, Request
 from engine.text.annotation.annotation import LIKELY, Attribution, Duration
@@ -23,6 +23,11 @@ _MAX_KEYWORDS, _KEYWORD_ODDS = 3, 0.75
 _MATCHES_AT_EVEN_ODDS = 8
 
 
+def _is_clear_order(best: Candidate) -> bool:
+    """A long order resembles no single sentence, but a passage may have its rare words."""
+    return best.order * best.score >= SELECTION_WEIGHTS["clear order"]
+
+
 def limit_matches(request: Request, candidates: Sequence[Candidate]) -> int | None:
     """Return how many of the candidates, given the best first, may be quoted. Return None if the request likely needs
     the memory, or if the reader can't tell."""
@@ -30,7 +35,9 @@ def limit_matches(request: Request, candidates: Sequence[Candidate]) -> int | No
         return None
     told = [each for each in candidates if not each.sentence.is_small_talk]
     match = max((each.resemblance for each in told), default=0)
-    if not candidates or match >= _CLEAR_MATCH or request.question.speakers or request.annotation is None:
+    if not candidates or match >= _CLEAR_MATCH or _is_clear_order(candidates[0]):
+        return None
+    if request.question.speakers or request.annotation is None:
         return None
     small_talk = min((each[Act.SMALLTALK] for each in request.annotation.sentences), default=0)
     signals = {

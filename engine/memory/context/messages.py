@@ -35,7 +35,7 @@ from engine.text.english.grammar import FIRST_PERSON
 from engine.text.event_attachments import DESCRIPTION, TRANSCRIPTION, UNREAD, read_reading_category
 from engine.text.headings import clean_heading
 from engine.text.labels.classifier import Vector, find_classifier
-from engine.text.labels.labels import LABELS, MIN_SMALL_TALK, Act, Ask, Label, Labels, Subject
+from engine.text.labels.labels import COLUMNS, LABELS, MIN_PROBABILITY, MIN_SMALL_TALK, Act, Ask, Label, Labels, Subject
 from engine.text.noise_filter import UNINFORMATIVE_WORDS, detect_noise
 from engine.text.passages import Span
 from engine.text.roles import read_role
@@ -56,6 +56,7 @@ _MAX_STORED_CHARACTERS = 8_000
 _STORED_FLAGS = ("is_noise", "is_prose", "is_in_own_words", "has_pasted_words", "is_sincere", "is_meant")
 _FLAGS_OF_REPLIES = 2
 """The others are asked only of what people say."""
+_ASK_COLUMNS = np.array([COLUMNS[ask] for ask in Ask])
 _NAME = re.compile(r"(?<=[\w,] )[A-Z][\w-]{2,}")
 _READING_LABELS = {
     TRANSCRIPTION: "{} (a recording, transcribed by a model)",
@@ -116,7 +117,7 @@ class Message(AnnotatedText):
         flags = _STORED_FLAGS if self.is_by_person else _STORED_FLAGS[:_FLAGS_OF_REPLIES]
         rows = [
             (
-                each.start, each.end, each.text == self.text[each.start : each.end], " ".join(each.terms),
+                each.start, each.end, each.text == self.text[each.start : each.end], " ".join(each.ordered_terms),
                 " ".join(each.names), [int(getattr(each, flag)) for flag in flags],
             )
             for each in self.sentences
@@ -130,7 +131,8 @@ class Message(AnnotatedText):
         for number, (start, end, is_clean, terms, names, flags) in enumerate(orjson.loads(rows)):
             each = Sentence(self, number, start, end, self.text[start:end] if is_clean else self.excerpt(start, end))
             each.labels = Labels(probabilities[number])
-            each.terms, each.names = frozenset(terms.split()), frozenset(names.split())
+            each.ordered_terms = terms.split()
+            each.names = frozenset(names.split())
             vars(each).update(zip(_STORED_FLAGS, map(bool, flags), strict=False))
             self.sentences.append(each)
 
@@ -146,7 +148,7 @@ class Message(AnnotatedText):
 
     @cached_property
     def terms(self) -> frozenset[str]:
-        return frozenset(term for sentence in self.sentences for term in sentence.terms)
+        return frozenset[str]().union(*(sentence.terms for sentence in self.sentences))
 
     @cached_property
     def heading_terms(self) -> frozenset[str]:
@@ -192,14 +194,14 @@ class Sentence(AnnotatedSentence):
 
     @cached_property
     def terms(self) -> frozenset[str]:
-        return frozenset(self._ordered_terms if self.message.is_section else _list_terms(self.text))
+        return frozenset(self.ordered_terms)
 
     @cached_property
     def phrases(self) -> frozenset[tuple[str, str]]:
-        return frozenset(pairwise(self._ordered_terms))
+        return frozenset(pairwise(self.ordered_terms))
 
     @cached_property
-    def _ordered_terms(self) -> list[str]:
+    def ordered_terms(self) -> list[str]:
         return _list_terms(self.visible_text)
 
     @cached_property
@@ -220,7 +222,8 @@ class Sentence(AnnotatedSentence):
     @cached_property
     def asks(self) -> bool:
         """Whether it asks for something, with or without a question mark."""
-        return self.is_question or (self.message.is_by_person and bool(self.labels.select(Ask)))
+        is_request = self.labels.probabilities[_ASK_COLUMNS].max() >= MIN_PROBABILITY
+        return self.is_question or (self.message.is_by_person and bool(is_request))
 
     @cached_property
     def is_own(self) -> bool:

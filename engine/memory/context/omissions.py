@@ -36,6 +36,7 @@ def select_likely(request: Request, candidates: Sequence[Candidate]) -> Iterator
     is_wide = request.asks_for_several or any(each.is_between_people for each in candidates)
     leniency = weights["several"] * is_wide + 2 * math.log(max(1, request.max_tokens / USUAL_TOKENS))
     total = float(np.logaddexp.reduce([each.score for each in candidates]))
+    total -= weights["share, for an order"] * max(each.order for each in candidates)
     # By words alone, even the right sentence may score little.
     floor = -math.inf if request.query.vector is None else weights["floor"]
     for rank, candidate in enumerate(candidates, 1):

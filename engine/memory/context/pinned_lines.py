@@ -3,26 +3,24 @@ of the organization and of teams."""
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from enum import IntEnum, auto
 
 import numpy as np
 
 from engine.database.read.read_view import ReadView
 from engine.database.search.passages import NO_PASSAGE_QUERY
-from engine.memory.context.candidates import Candidate
 from engine.memory.context.conditions import (
     MAY_BE_VITAL,
     SURELY_PASSING,
-    SURELY_VITAL,
     VITAL,
     Condition,
     classify_condition,
 )
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.messages import Sentence
+from engine.memory.context.passages import Passages
 from engine.memory.context.profile_facts import ProfileStatement, find_profile_statements
 from engine.memory.context.request import Request
-from engine.memory.context.statements.instructions import asks_the_opposite, read_styles
+from engine.memory.context.statements.instructions import asks_the_opposite, is_plain_style, read_styles
 from engine.memory.context.statements.own_statements import OwnStatement, OwnStatements
 from engine.memory.profiles.own_profile import read_own_profile
 from engine.memory.profiles.sections import Section, is_health_claim
@@ -38,20 +36,8 @@ from engine.text.time_expressions import DAY
 from memql.catalog.kinds import PINNED
 
 _NO_CONDITION = Condition()
-_RETOLD_TERMS = 6
-"""Two short sentences may differ only in their allergen, so they never count as the same."""
 _PASSING_DAYS = 60
 """For so long after its last mention, a passing ailment stays pinned."""
-
-
-class Priority(IntEnum):
-    """Which pinned lines a small context keeps."""
-
-    FIRST = auto()
-    """Allergies, medicines, instructions, the user's name, and what a person has pinned."""
-    LIKELY = auto()
-    """What may be an allergy or a medicine, and what has the request's subject."""
-    OTHER = auto()
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -124,40 +110,16 @@ def find_pinned_lines(own: OwnStatements, facts: Sequence[ProfileStatement], sco
     return sorted(lines, key=lambda line: (not line.is_chosen, line.is_instruction))
 
 
-def rank_lines(
-    corpus: Corpus, lines: Sequence[PinnedLine], request: Request, candidates: Sequence[Candidate]
-) -> dict[PinnedLine, Priority]:
-    """Return those that a context may have, with their priorities. Lines about health count apart: the server pins
-    them whatever the limit, and neither they nor a person's pins may push the others out."""
-    limit = corpus.view.limits.pinned_lines
-    ranks = {each.sentence: rank for rank, each in enumerate(candidates) if each.is_relevant}
-    health = sorted((line for line in lines if line.condition.vital), key=lambda line: -line.condition.vital)
-    others = [line for line in lines if not line.condition.vital][:limit]
-    lines = [*health[:limit], *others]
-    priorities = {line: _find_priority(line, lines[:number], request) for number, line in enumerate(lines)}
+def explain_line(line: PinnedLine) -> list[Sentence]:
+    """Return the sentences of a line. A rule such as "manual review, every time" gets the statements of its passage,
+    which say what it is about. A style concerns every answer."""
+    rule = line.sentences[0]
+    is_style = is_plain_style(rule) or (bool(read_styles(rule)) and not rule.message.is_short)
+    if not line.is_instruction or line.is_chosen or is_style:
+        return list(line.sentences)
 
-    def find_rank(line: PinnedLine) -> int:
-        is_vital = priorities[line] is Priority.FIRST and line.condition.vital
-        return -1 if is_vital else ranks.get(line.sentences[0], len(candidates))
-
-    return {line: priorities[line] for line in sorted(lines, key=find_rank)}
-
-
-def _find_priority(line: PinnedLine, before: Sequence[PinnedLine], request: Request) -> Priority:
-    # A quotation takes more room than a fact, and people tell of one medicine in several messages.
-    is_vital = line.condition.vital >= (MAY_BE_VITAL if line.fact else SURELY_VITAL)
-    quoted = (each.sentences[0] for each in before if not each.fact)
-    is_retold = not line.fact and any(_shares_wording(line.sentences[0], each) for each in quoted)
-    is_name = line.item.properties.get("predicate") == "named"
-    if (is_vital and not is_retold) or line.is_instruction or line.is_chosen or is_name:
-        return Priority.FIRST
-    # A diet matters for "What should I cook?", which has none of its words.
-    matters = request.is_overview or request.asks_about_user or line.sentences[0].labels.shares_subject(request.labels)
-    return Priority.LIKELY if matters or line.condition.vital >= MAY_BE_VITAL else Priority.OTHER
-
-
-def _shares_wording(one: Sentence, other: Sentence) -> bool:
-    return len(one.terms & other.terms) >= max(_RETOLD_TERMS, min(len(one.terms), len(other.terms)) / 2)
+    others = (each for each in Passages().find(rule).sentences if each is not rule)
+    return [rule, *(each for each in others if each.is_own and not (each.is_question or each.is_small_talk))]
 
 
 def describe_fact(corpus: Corpus, fact: ProfileStatement) -> PinnedLine:

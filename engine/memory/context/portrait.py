@@ -2,15 +2,17 @@
 
 from collections import Counter
 from collections.abc import Sequence
-from functools import cached_property
+from functools import cached_property, partial
 
 import numpy as np
 
 from engine.database.read.tracked_items import read_tags
+from engine.database.search.weights import SELECTION_WEIGHTS
 from engine.memory.context.candidates import Candidate
 from engine.memory.context.draft import Draft
 from engine.memory.context.history import History
 from engine.memory.context.messages import Sentence, find_terms
+from engine.memory.context.packer import Offer
 from engine.memory.context.pinned_lines import quote_statement
 from engine.memory.context.profile_facts import ProfileStatement
 from engine.memory.context.quoted_profile import select_describing
@@ -66,10 +68,15 @@ class Portrait:
         relevant = [each.sentence for each in candidates if each.is_relevant]
         return self._find_outdated(relevant) if self._is_whole or self.wanted_tastes else set()
 
-    def add_tastes(self, selection: Selection) -> bool:
-        """Add the last word on each taste that matters. Return whether that answers the request."""
-        added = [each for each in self.wanted_tastes if selection.add_last_word(self._quote(each))]
-        return sum(each.topic != OTHER_TOPIC for each in added) >= _MIN_TASTES
+    @property
+    def answers_with_tastes(self) -> bool:
+        return sum(each.topic != OTHER_TOPIC for each in self.wanted_tastes) >= _MIN_TASTES
+
+    def offer_tastes(self, selection: Selection) -> list[Offer]:
+        """Offer the last word on each taste that matters. Only clear matches go first."""
+        sentences = map(self._quote, self.wanted_tastes)
+        score = SELECTION_WEIGHTS["clear match"]
+        return [Offer(score, 0, partial(selection.add_last_word, each), is_shortest=False) for each in sentences]
 
     def add_praise(self, selection: Selection) -> None:
         """Add what may tell a taste in passing, if the request is for advice and few tastes are clear."""

@@ -3,7 +3,6 @@
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import cached_property
-from itertools import filterfalse
 from typing import NamedTuple
 
 from engine.database.search.ranking import Ranking
@@ -23,16 +22,17 @@ from engine.memory.context.later_statements import LaterStatements
 from engine.memory.context.memory_need import limit_matches
 from engine.memory.context.noted_items import NotedItems, find_noted_items
 from engine.memory.context.omissions import Omission
+from engine.memory.context.pin_priorities import Priority, rank_lines
 from engine.memory.context.pinned_lines import (
     PinnedLine,
-    Priority,
     describe_fact,
+    explain_line,
     find_pinned_lines,
     find_shared_lines,
-    rank_lines,
 )
 from engine.memory.context.portrait import Portrait
 from engine.memory.context.profile_facts import ProfileStatement, find_profile_statements
+from engine.memory.context.quotations import Quotations
 from engine.memory.context.records.records import Records
 from engine.memory.context.records.replaced_values import ReplacedValues
 from engine.memory.context.relative_dates import select_dated
@@ -55,6 +55,8 @@ _CLEAR_MATCH = SELECTION_WEIGHTS["clear match"]
 _MIN_SECTION_SHARE, _EVEN_SECTION_SHARE, _MAX_SECTION_SHARE = 0.3, 0.55, 0.85
 """The part of the room that is kept for sections. It is even if they resemble the request as much as a memory does."""
 _ALWAYS_NODES_SHARE = 0.45
+_GUESSED_SHARE = 0.15
+"""The part of the budget for guessed lines that have nothing to do with the request."""
 _CALLS_SHARE, _THREAD_SHARE = 0.6, 0.25
 """A thread may take all the room, unless calls are wanted too."""
 _TOKENS_PER_LINE = 25
@@ -100,18 +102,19 @@ class Sources:
         self._items, self._has_profile = OwnItems(corpus, own_profile, now), own_profile is not None
         self._portrait = Portrait(self._own, history, request, is_personal=self._is_personal)
         self._is_answered = False
-        """Whether a list, a sum, a thread or the user's tastes answer the request."""
+        """Whether a list, a sum or a thread answers the request."""
         replaced = ReplacedValues(corpus, shows_nodes=request.wants_nodes)
         self.draft = Draft(corpus, profile, budget, select_dated(request, self.candidates), replaced.find_notes)
         self.draft.outdated = self._portrait.find_outdated(self.candidates)
-        self.selection = Selection(corpus, request, LaterStatements(histories), self.draft)
+        later = LaterStatements(histories)
+        self.selection = Selection(corpus, request, later, self.draft)
+        self._quotations = Quotations(corpus, request, later, self.selection, self.draft)
         likely = [each.sentence for each in self._messages if each.is_relevant][
             : request.max_tokens // _TOKENS_PER_LINE
         ]
         self.draft.prepare([each.message for each in (*likely, *(line.sentences[0] for line in self.pinned))])
         self._shared_pins = find_shared_lines(corpus, request)
         self.documents = AlwaysDocuments(corpus, request, sections.always, self.draft) if sections.always else None
-        self.has_always_documents = self.documents is not None
         self._nodes = None
         self.lacks_nodes = False
         """Whether nodes may be missing because their names are still being read."""
@@ -134,26 +137,20 @@ class Sources:
     def records(self) -> Records | None:
         return self._nodes
 
-    def add_first_pins(self) -> None:
-        self._add_pins(Priority.FIRST)
+    def add_required_pins(self) -> None:
+        self._add_pins(Priority.REQUIRED)
 
-    def add_first_pins_beside_state(self) -> None:
-        if self.draft.state:
-            self._add_pins(Priority.FIRST)
+    def add_applicable_pins(self) -> None:
+        self._add_pins(Priority.APPLICABLE)
 
-    def add_likely_pins(self) -> None:
-        self._add_pins(Priority.LIKELY)
+    def add_guessed_pins(self) -> None:
+        draft = self.draft
+        draft.limit = min(draft.limit, draft.size + int(_GUESSED_SHARE * draft.budget))
+        self._add_pins(Priority.GUESSED)
 
-    def add_other_pins(self) -> None:
-        self._add_pins(Priority.OTHER)
-
-    def add_vital_pins(self) -> None:
-        """What others want in every context must not take the room of the user's health, or of their own pins."""
-        if not (self._shared_pins or self.has_always_documents or (self._nodes and self._nodes.has_always)):
-            return
-        for line in self._list_missing_pins(Priority.OTHER):
-            if line.condition.vital or self._priorities[line] is Priority.FIRST:
-                self.selection.add_pinned(line, self.draft.limit)
+        doubtful = self._list_missing_pins(Priority.DOUBTFUL)
+        if draft.may_fit([sentence for line in doubtful for sentence in explain_line(line)], draft.limit):
+            self._add_pins(Priority.DOUBTFUL)
 
     def add_shared_pins(self) -> None:
         for line in self._shared_pins[: self._corpus.view.limits.pinned_lines]:
@@ -188,7 +185,7 @@ class Sources:
         for number, fact in enumerate(self._noted.facts[: _LEADING_FACTS if self._is_answered else self._match_limit]):
             if number == _LEADING_FACTS:
                 close = [each for each in self._messages[:_LEADING_MATCHES] if each.is_close]
-                self.selection.add_candidates(close, _CLEAR_MATCH)
+                self._quotations.add_matches(close, min_gain=_CLEAR_MATCH)
             self.selection.add_statement(fact)
 
     def add_circumstances(self) -> None:
@@ -217,7 +214,7 @@ class Sources:
         if self.calls and self.calls.is_requested:
             self.draft.limit = min(self.draft.limit, self.draft.size + int(_THREAD_SHARE * self.draft.budget))
         if not self._request.is_overview:
-            self._is_answered |= add_thread(self.draft, self._items, self._request)
+            self._is_answered |= add_thread(self.draft, self._items, self._request, self._messages)
 
     def add_goals(self) -> None:
         if not self._request.is_overview:
@@ -251,15 +248,11 @@ class Sources:
         if self._nodes:
             self._nodes.add_mentioned(self.candidates, self.selection)
 
-    def add_tastes(self) -> None:
-        self._is_answered |= self._portrait.add_tastes(self.selection)
-
-    def add_clear_matches(self) -> None:
-        if self._list_missing_pins(Priority.OTHER) or self._portrait.wanted_tastes:  # Else they come next anyway.
-            self.selection.add_candidates(self._select_matches(self._messages), _CLEAR_MATCH)
-
     def add_matches(self) -> None:
-        self.selection.add_candidates(self._select_matches(self._messages))
+        is_answered = self._is_answered or self._portrait.answers_with_tastes
+        has_long_forms = self._match_limit is None and not is_answered
+        tastes = self._portrait.offer_tastes(self.selection)
+        self._quotations.add_matches(self._select_matches(self._messages), tastes, has_long_forms=has_long_forms)
 
     def reserve_sections(self) -> None:
         """Divide the room between documents and memories, so that neither crowds out the other. Their scores won't
@@ -276,24 +269,23 @@ class Sources:
         self.draft.limit = self.draft.budget
         if sections := self._select_matches(self._sections):
             SectionSelection(self._corpus, self._request, sections, self.selection, self.draft).add_parts()
-            self.add_other_pins()
             self.add_matches()
 
     def add_praise(self) -> None:
         self._portrait.add_praise(self.selection)
 
     def complete_replies(self) -> None:
-        self.selection.complete_replies()
+        self._quotations.complete_replies()
 
-    def _add_pins(self, lowest: Priority) -> None:
-        for line in self._list_missing_pins(lowest):
-            is_only_line = not self.draft.size and lowest is not Priority.OTHER  # That may take all.
+    def _add_pins(self, priority: Priority) -> None:
+        for line in self._list_missing_pins(priority):
+            is_only_line = not self.draft.size and priority in (Priority.REQUIRED, Priority.APPLICABLE)
             if not self.selection.has_pinned(line):
                 self.selection.add_pinned(line, self.draft.budget if is_only_line else self.draft.limit)
 
-    def _list_missing_pins(self, lowest: Priority) -> list[PinnedLine]:
-        lines = [line for line, priority in self._priorities.items() if priority <= lowest]
-        return sorted(filterfalse(self.selection.has_pinned, lines), key=self._priorities.__getitem__)
+    def _list_missing_pins(self, priority: Priority) -> list[PinnedLine]:
+        lines = (line for line, own_priority in self._priorities.items() if own_priority is priority)
+        return [line for line in lines if not self.selection.has_pinned(line)]
 
     @cached_property
     def _noted(self) -> NotedItems:
@@ -308,7 +300,7 @@ class Sources:
     def _select_matches(self, candidates: Sequence[Candidate]) -> Sequence[Candidate]:
         """An answer from the user's state gets only the best few of all, in case that the request was misread, and
         those whose labels say that the answer has missed them."""
-        if not self._is_answered or self._request.min_relevance is not None:
+        if not (self._is_answered or self._portrait.answers_with_tastes) or self._request.min_relevance is not None:
             return candidates
 
         count = max(1, self._request.max_tokens // _TOKENS_PER_SUPPLEMENT)
@@ -317,6 +309,7 @@ class Sources:
             each
             for each in candidates
             if each.sentence in best
+            or (each.score >= _CLEAR_MATCH and not (self._is_answered or each.sentence.message.is_section))
             or any(each.signals.get(name, 0) >= _CLEAR_SIGNAL for name in ("task", "about the user"))
         ]
         for message in {each.sentence.message for each in candidates} - {each.sentence.message for each in matches}:
@@ -332,16 +325,14 @@ class Source(NamedTuple):
 
 
 SOURCES = (
-    Source(Sources.add_first_pins, 0.5),
+    Source(Sources.add_required_pins, 0.5),
     Source(Sources.add_sums_and_tasks, 0.8),  # The request may have been misread, or a task may have been missed.
-    Source(Sources.add_first_pins, 0.75),
-    Source(Sources.add_first_pins_beside_state, 1),
-    Source(Sources.add_likely_pins, 0.33),
-    Source(Sources.add_other_pins, 0.15),
-    Source(Sources.add_vital_pins, 1),
+    Source(Sources.add_required_pins, 1),
+    Source(Sources.add_applicable_pins, 0.33),
     Source(Sources.add_shared_pins, 1),
     Source(Sources.add_always_nodes, 1),
     Source(Sources.reserve_always_documents, 1),  # Until they are added, the budget is less by their room.
+    Source(Sources.add_guessed_pins, 1),
     Source(Sources.add_noted_tasks, 1),
     Source(Sources.add_noted_facts, 0.85),
     Source(Sources.add_circumstances, 0.6),
@@ -354,9 +345,6 @@ SOURCES = (
     Source(Sources.add_calls, 1),
     Source(Sources.add_mentioned_nodes, 1),
     Source(Sources.reserve_sections, 1),
-    Source(Sources.add_clear_matches, 1),
-    Source(Sources.add_other_pins, 1),
-    Source(Sources.add_tastes, 0.92),
     Source(Sources.add_matches, 1),
     Source(Sources.add_sections, 1),
     Source(Sources.complete_nodes, 1),

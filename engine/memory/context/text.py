@@ -1,4 +1,4 @@
-"""Step 4: write the chosen lines of a profile and the chosen sentences as text.
+"""Write the chosen lines of a profile and the chosen sentences as text.
 
     Profile of Ada
     [P1] Ada is vegetarian (since 2026-01-10); said later: [3]

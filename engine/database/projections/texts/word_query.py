@@ -157,6 +157,11 @@ class WordQuery:
             self._visibility_filter or Query.const_score_query(Query.all_query(), 0.0), self._filtered_count
         )
 
+    @property
+    def word_weights(self) -> Mapping[str, float]:
+        """The weight in BM25 of each term of the query that some document has."""
+        return self._weights
+
     @cached_property
     def word_shares(self) -> dict[str, float]:
         """The share of each term of the query in the weight of all that some document has."""

@@ -20,8 +20,8 @@ from engine.memory.context.documents.search import AlwaysSections
 from engine.memory.context.documents.sentences import find_announced
 from engine.memory.context.draft import SPARE_BYTES, Cause, Draft, Reason, Unit
 from engine.memory.context.messages import Message, Sentence
+from engine.memory.context.packer import MAX_MISFITS
 from engine.memory.context.request import Request
-from engine.memory.context.selection import MAX_FAILURES
 from engine.model.documents import read_headings, read_metadata, read_order
 from engine.model.partitions import is_shared
 
@@ -139,7 +139,7 @@ class AlwaysDocuments:
             self._corpus.view.check_deadline()
             if not (self._has_whole(section) or self._add(self._read_part(section)) or self._add([section])):
                 failures += 1
-            if failures == MAX_FAILURES:
+            if failures == MAX_MISFITS:
                 break
 
         if not self._has_lines():

@@ -18,7 +18,6 @@ from engine.memory.context.candidates import (
     Candidate,
     Hits,
     count_hits,
-    measure_length,
     read_sentences,
     sort_candidates,
 )
@@ -26,6 +25,7 @@ from engine.memory.context.corpus import Corpus
 from engine.memory.context.documents.chains import find_rises, list_targets
 from engine.memory.context.documents.sentences import find_near_copies, is_lead_in, is_link_list, remove_copies
 from engine.memory.context.messages import Message, Sentence, find_phrases
+from engine.memory.context.passages import measure_length
 from engine.memory.context.request import Request
 from engine.memory.context.table_rows import complete_row, find_row
 from engine.model.state import ItemState
@@ -136,6 +136,6 @@ def _read_signals(
         signals["code"] = not sentence.is_prose and not signals["row"]
         signals["near copy"] = section in near_copies
         signals["question"] = sentence.is_question
-        signals["length"] = measure_length(sentence)
+        signals["length"] = measure_length(len(sentence.visible_text))
         signals["bias"] = 1
         yield sentence, signals

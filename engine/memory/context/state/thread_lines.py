@@ -1,10 +1,13 @@
 """The thread that a request is about: a line that says what it covers, and the sentences that say most about its
 present state."""
 
+import math
 from collections.abc import Iterator, Sequence, Set
 from functools import cached_property
 
 from engine.database.read.tracked_items import read_sentence_links, read_tags, select_sources
+from engine.database.search.weights import SELECTION_WEIGHTS
+from engine.memory.context.candidates import Candidate
 from engine.memory.context.draft import MATCH, Cause, Draft, Reason, Unit
 from engine.memory.context.messages import Sentence
 from engine.memory.context.request import Request
@@ -32,7 +35,7 @@ _VALUE_TERMS, _FILLER_TERMS = 2, 2
 """How many terms a number or a name is worth, and how many new ones any sentence has."""
 
 
-def add_thread(draft: Draft, own: OwnItems, request: Request) -> bool:
+def add_thread(draft: Draft, own: OwnItems, request: Request, candidates: Sequence[Candidate]) -> bool:
     """Add the thread that a request names, with as many of its sentences as fit, unless it asks for one fact. Return
     whether that answers the request."""
     wording = Wording(fold(request.text[-MAX_CHARACTERS:]))
@@ -40,6 +43,9 @@ def add_thread(draft: Draft, own: OwnItems, request: Request) -> bool:
         return False
     links = select_sources(read_sentence_links(own.view, [thread]).get(thread.root, ()))
     sentences = [sentence for link in links for sentence in own.read_sentences(link)]
+    if _is_outranked(sentences, candidates):
+        return False
+
     is_vast = sum(len(each.text) for each in sentences) > _VAST * draft.limit
     max_bytes = int(_VAST_SHARE * draft.limit) if is_vast else draft.limit
     for summary in dict.fromkeys((str(thread.properties.get("summary") or ""), "")) if sentences else ():
@@ -52,6 +58,13 @@ def add_thread(draft: Draft, own: OwnItems, request: Request) -> bool:
             draft.cover(each.message.item for each in sentences if is_answer)
             return is_answer
     return False
+
+
+def _is_outranked(sentences: Sequence[Sentence], candidates: Sequence[Candidate]) -> bool:
+    """Return whether other messages match the request far better. It then has the words of the title by chance."""
+    messages = {each.message for each in sentences}
+    best = max((each.score for each in candidates if each.sentence.message in messages), default=-math.inf)
+    return bool(candidates) and best < candidates[0].score - SELECTION_WEIGHTS["thread"]
 
 
 def _find_thread(threads: Sequence[ItemState], request: Wording, *, is_draft: bool) -> ItemState | None:

@@ -34,10 +34,15 @@ def is_lasting(sentence: Sentence) -> bool:
     return is_clear(sentence) and sentence.annotation.is_lasting_instruction and is_confirmed
 
 
+def is_plain_style(instruction: Sentence) -> bool:
+    """Return whether an instruction asks for a style, and for nothing else."""
+    return len(instruction.terms) <= _MAX_STYLE_TERMS and bool(read_styles(instruction))
+
+
 def ask_the_same(one: Sentence, other: Sentence) -> bool:
     if one.terms and other.terms and (one.terms <= other.terms or other.terms <= one.terms):
         return True
-    styles = read_styles(one) if len(one.terms) <= _MAX_STYLE_TERMS else set()
+    styles = read_styles(one) if is_plain_style(one) else set()
     styles -= {Style.LANGUAGE, Style.ADDRESS}  # Only the words say which language it is.
     return bool(styles) and styles == read_styles(other)
 

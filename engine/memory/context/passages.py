@@ -1,0 +1,127 @@
+"""Divide a message into passages, and compare them with a request.
+
+The sentence that resembles an order is seldom the one with the numbers. So a sentence is also scored by its passage,
+and a context can quote that whole.
+"""
+
+import math
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from functools import cached_property
+
+import numpy as np
+from numpy.typing import NDArray
+
+from engine.memory.context.corpus import Corpus
+from engine.memory.context.messages import Message, Sentence, find_phrases
+
+_PASSAGE_CHARACTERS = 800
+_USUAL_CHARACTERS = 100
+_FULL_WEIGHT = 30
+"""The summed weights of words that count as 1: about five that are rare among thousands of messages."""
+
+
+@dataclass(frozen=True, eq=False)
+class Passage:
+    """Adjacent sentences of one message."""
+
+    sentences: Sequence[Sentence]
+
+    @cached_property
+    def length(self) -> int:
+        return sum(len(sentence.visible_text) for sentence in self.sentences)
+
+
+def measure_length(characters: int) -> float:
+    """Return the logarithm of a length beyond that of a usual sentence."""
+    return math.log(max(characters, _USUAL_CHARACTERS) / _USUAL_CHARACTERS)
+
+
+class Passages:
+    """The passages of the messages that one context reads."""
+
+    def __init__(self) -> None:
+        self._passages: dict[Sentence, Passage] = {}
+
+    def find(self, sentence: Sentence) -> Passage:
+        if sentence not in self._passages:
+            for passage in _split_message(sentence.message):
+                self._passages.update(dict.fromkeys(passage.sentences, passage))
+        # A fact that was stored without a message has a sentence of its own.
+        return self._passages.setdefault(sentence, Passage([sentence]))
+
+
+def _split_message(message: Message) -> Iterator[Passage]:
+    """Yield passages of similar lengths. They end with a paragraph if that is near, and never with an announcement."""
+    sentences = message.sentences
+    if not sentences:
+        return
+
+    total = sentences[-1].end - sentences[0].start
+    target = total / math.ceil(total / _PASSAGE_CHARACTERS)
+    first = 0
+    for number, sentence in enumerate(sentences[:-1], 1):
+        length = sentence.end - sentences[first].start
+        ends_paragraph = "\n\n" in message.text[sentence.end - 1 : sentences[number].start + 1]
+        is_long_enough = target < total and length >= (target / 2 if ends_paragraph else target)
+        if is_long_enough and not sentence.text.rstrip("*").endswith(":"):
+            yield Passage(sentences[first:number])
+            first = number
+    yield Passage(sentences[first:])
+
+
+def read_passage_signals(
+    corpus: Corpus, passages: Passages, sentences: Sequence[Sentence]
+) -> dict[str, NDArray[np.float64]]:
+    """Return for each sentence how well its passage and its message match the request. No signal depends on the best
+    match, so that a weak match stays weak if there is no better one."""
+    numbers: dict[Passage, int] = {}
+    rows = np.array([numbers.setdefault(passages.find(sentence), len(numbers)) for sentence in sentences])
+
+    shares = corpus.words.word_shares
+    weights = corpus.words.word_weights
+    request_phrases = find_phrases(corpus.query.words)
+    table = []
+    for passage in numbers:
+        terms = {term for sentence in passage.sentences for term in sentence.terms & shares.keys()}
+        phrases = (sentence.phrases & request_phrases for sentence in passage.sentences if len(terms) > 1)
+        phrase_terms = {term for pairs in phrases for pair in pairs for term in pair}
+        table.append(
+            (
+                _add_values(shares, terms),
+                _add_values(weights, terms) / _FULL_WEIGHT,
+                _add_values(weights, phrase_terms) / _FULL_WEIGHT,
+                _add_values(shares, passage.sentences[0].message.terms),
+                measure_length(passage.length),
+            )
+        )
+
+    words, rare_words, phrase_words, message_words, lengths = np.array(table)[rows].T
+    return {
+        "words of its passage": words,
+        "rare words of its passage": rare_words,
+        "phrases of its passage": phrase_words,
+        "words of its message": message_words,
+        "length of its passage": lengths,
+        "meaning of its passage": _match_meanings(corpus, sentences, rows)[rows],
+    }
+
+
+def _add_values(values: Mapping[str, float], terms: frozenset[str] | set[str]) -> float:
+    return math.fsum(values[term] for term in terms & values.keys())
+
+
+def _match_meanings(corpus: Corpus, sentences: Sequence[Sentence], rows: NDArray[np.int64]) -> NDArray[np.float64]:
+    """Return the cosine of each passage with the request. Its vector is the mean of its sentences, by their lengths.
+    `rows` has the passage of each sentence."""
+    if corpus.query.vector is None:
+        return np.zeros(rows.max() + 1)
+
+    lengths = np.array([len(sentence.text) for sentence in sentences], np.float32)
+    vectors = np.array([corpus.read_vector(sentence) for sentence in sentences]) * lengths[:, None]
+    order = np.argsort(rows, kind="stable")
+    _, starts = np.unique(rows[order], return_index=True)
+    sums = np.add.reduceat(vectors[order], starts)
+
+    cosines = (sums * corpus.query.vector).sum(axis=1) / np.maximum(np.linalg.norm(sums, axis=1), np.float32(1))
+    return corpus.calibration.convert_matches(cosines).astype(np.float64)
