@@ -30,6 +30,18 @@ class ShownProperty:
 
 
 @dataclass(frozen=True, slots=True)
+class NeighbourOrder:
+    """Orders the neighbours in a field by the weights of their relations, or by the stored property `name`."""
+
+    source: Literal["weight", "relation", "neighbour"]
+    name: str = ""
+    is_descending: bool = False
+
+
+BY_WEIGHT = NeighbourOrder("weight", is_descending=True)
+
+
+@dataclass(frozen=True, slots=True)
 class ShownRelation:
     """Relations that contexts follow to the nodes with a label, and the properties of theirs that they show."""
 
@@ -39,6 +51,7 @@ class ShownRelation:
     label: str
     is_list: bool = False
     properties: tuple[ShownProperty, ...] = ()
+    order: NeighbourOrder | None = None
 
 
 @dataclass(frozen=True, slots=True)

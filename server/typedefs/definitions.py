@@ -99,6 +99,14 @@ class PropertyField(Field):
         return self.type.is_required and (self.is_generated or self.default is not None)
 
 
+@dataclass(frozen=True, slots=True)
+class FieldOrder:
+    """`@context` on a relation. `key` is a property with the name of its type, such as `Knows.commits`."""
+
+    key: str
+    is_descending: bool
+
+
 @dataclass(frozen=True, slots=True, eq=False)
 class RelationField(Field):
     """The nodes at the other ends of relations. `properties` names the type of the relations' own properties."""
@@ -108,6 +116,7 @@ class RelationField(Field):
     properties: str | None
     access: AccessRule = NO_RULE
     is_caller: bool = False
+    order: FieldOrder | None = None
 
 
 @dataclass(frozen=True, slots=True, eq=False)

@@ -23,7 +23,12 @@ _OTHER_DIRECTIVES = """
         words: Boolean! = true
     ) on OBJECT
     directive @plural(value: String!) on OBJECT
-    directive @context(fields: [String!], always: Boolean) on OBJECT
+    directive @context(
+        fields: [String!]
+        always: Boolean
+        orderBy: String
+        direction: SortDirection
+    ) on OBJECT | FIELD_DEFINITION
     directive @extract(fields: [String!]) on OBJECT
     directive @relationshipProperties on OBJECT
     directive @relationship(
@@ -53,6 +58,7 @@ _OTHER_DIRECTIVES = """
     enum QueryDirection { DIRECTED DEFAULT_DIRECTED DIRECTED_ONLY UNDIRECTED DEFAULT_UNDIRECTED UNDIRECTED_ONLY }
     enum Domain { USER AGENT ORGANIZATION }
     enum Direction { IN OUT }
+    enum SortDirection { ASC DESC }
     enum KeyScope { OWNER TENANT }
     scalar Value
 """

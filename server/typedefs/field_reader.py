@@ -27,6 +27,7 @@ from server.typedefs.definitions import (
     TIMES,
     ComputedField,
     Field,
+    FieldOrder,
     FieldType,
     OwnField,
     PropertyField,
@@ -142,7 +143,7 @@ class FieldReader(SourceReader):
         return [each if each is None else convert(each) for each in value] if type_.is_list else convert(value)
 
     def _read_relation(self, node: FieldDefinitionNode) -> RelationField:
-        directives = self._read_directives(node, ("relationship", "deprecated", "access", "caller"))
+        directives = self._read_directives(node, ("relationship", "deprecated", "access", "caller", "context"))
         options = directives.get("relationship", {})
         relation_type, properties = options.get("type", node.name.value), options.get("properties")
         self._check_stored_name(relation_type, node)
@@ -157,7 +158,21 @@ class FieldReader(SourceReader):
             *self._read_head(node), read_deprecation(directives), self._read_type(node.type, self._node_names),
             relation_type, options.get("direction", "OUT").lower(), properties,
             self._read_rule(node, directives, access_rules.FIELD_ARGUMENTS), is_caller="caller" in directives,
+            order=self._read_order(node, directives),
         )  # fmt: skip
+
+    def _read_order(self, node: Node, directives: Directives) -> FieldOrder | None:
+        if "context" not in directives:
+            return None
+
+        options = directives["context"]
+        if options.get("orderBy") is None or options.keys() - {"orderBy", "direction"}:
+            hint = (
+                'write it as `@context(orderBy: "Type.field", direction: DESC)`; `fields` and `always` are for a type'
+            )
+            self._add_problem("`@context` on a relation only names its order", self._span(node), hint)
+            return None
+        return FieldOrder(options["orderBy"], is_descending=options.get("direction") == "DESC")
 
     def _read_computed(self, node: FieldDefinitionNode, allowed: Sequence[str] = ()) -> ComputedField:
         directives = self._read_directives(node, ("cypher", "deprecated", *allowed))

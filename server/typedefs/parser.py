@@ -46,6 +46,7 @@ from server.typedefs.extraction import check_extraction
 from server.typedefs.field_reader import FieldReader
 from server.typedefs.maps import check_maps
 from server.typedefs.naming import lower_first, name_list, pluralize
+from server.typedefs.neighbour_order import check_orders
 from server.typedefs.outline import Outline, name_type
 from server.typedefs.source_reader import TooManyProblemsError, find_span
 from server.typedefs.statements import returns_maps
@@ -256,6 +257,9 @@ class _Parser(FieldReader):
         if is_always and "relationshipProperties" in directives:
             hint = "give `always` to the type at one end of the relation"
             self._add_problem("a context lists nodes, and no relations by themselves", self._span(node), hint)
+        if directives["context"].keys() & {"orderBy", "direction"}:
+            hint = 'write `@context(orderBy: "Type.field", direction: DESC)` on a field with `@relationship`'
+            self._add_problem("only the neighbors in a field have an order", self._span(node), hint)
         if names is None:
             return FieldSelection(None, is_always)
 
@@ -292,8 +296,9 @@ class _Parser(FieldReader):
         self._check_nodes(list(types.nodes.values()))
         self._add_mistakes(access_rules.check_rules(types))
         self._add_mistakes(check_maps(types))
-        if not self.problems:  # It follows relations, whose types have to exist.
+        if not self.problems:  # These follow relations, whose types have to exist.
             self._add_mistakes(check_extraction(types))
+            self._add_mistakes(check_orders(types))
 
         has_lists = any("read" in node.operations for node in types.nodes.values())
         if not (self.problems or has_lists) and all(field.is_mutation for field in types.own_fields):

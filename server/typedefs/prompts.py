@@ -19,6 +19,7 @@ from server.typedefs.definitions import (
     TypeDefinitions,
 )
 from server.typedefs.extraction import build_extraction_rules
+from server.typedefs.neighbour_order import build_order
 from server.typedefs.offered_fields import is_offered
 from server.typedefs.parser import parse_typedefs
 from server.typedefs.summary import summarize_types
@@ -132,6 +133,7 @@ def _show_relation(types: TypeDefinitions, field: RelationField) -> ShownRelatio
         label=types.nodes[field.type.name].label,
         is_list=field.type.is_list,
         properties=_show_properties(types, own_type, own_type.properties) if own_type else (),
+        order=build_order(types, field),
     )
 
 

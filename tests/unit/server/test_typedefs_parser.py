@@ -112,3 +112,31 @@ def test_any_edit_is_refused_or_gives_a_schema(edits):
     words = dict(enumerate(WORDS)) | dict(edits)
     types = parse_typedefs(" ".join(words.values()))
     assert all(each.span for each in types.problems) if isinstance(types, Refusal) else build_types(types).as_str()
+
+
+ORDERED = """type A @context(fields: ["name", "age", "sizes"]) {{ name: String age: Int pay: Int sizes: [Int] }}
+type B @context{fields} {{ b: Int a: {type_} @relationship(type: "R", direction: OUT, properties: "P") @context{order} }}
+type P @relationshipProperties {{ cost: Int }}"""
+
+
+@pytest.mark.parametrize(
+    ("parts", "message"),
+    [
+        ({"order": '(orderBy: "A.agee")'}, "did you mean `A.age`?"),
+        ({"order": '(orderBy: "age")'}, "`A.age`"),
+        ({"order": '(orderBy: "A.name")'}, "needs a number or a date, not `String`"),
+        ({"order": '(orderBy: "A.sizes")'}, "needs a number or a date, not `[Int]`"),
+        ({"order": '(orderBy: "A.pay")'}, "list `pay` in `@context(fields: […])` of `A`"),
+        ({"order": '(orderBy: "P.cost")'}, "list `cost` in `@context(fields: […])` of `P`"),
+        ({"order": "(direction: DESC)"}, "only names its order"),
+        ({"order": '(orderBy: "A.age", always: true)'}, "only names its order"),
+        ({"type_": "A"}, "a single node"),
+        ({"fields": '(fields: ["b"])'}, "contexts don't show it"),
+        ({"fields": '(orderBy: "B.b")'}, "on a field with `@relationship`"),
+    ],
+)
+def test_order_that_contexts_cant_follow_is_refused(parts, message):
+    valid_parts = {"fields": "", "type_": "[A!]!", "order": '(orderBy: "A.age")'}
+    (problem,) = parse_typedefs(ORDERED.format_map(valid_parts | parts)).problems
+    assert (problem.code, problem.span.line) == ("INVALID_TYPEDEFS", 2)
+    assert message in f"{problem.message} {problem.hint}"

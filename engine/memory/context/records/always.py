@@ -9,7 +9,7 @@ from engine.memory.context.records.lookup import MAX_LISTED, Lookup, OwnNodes, R
 from engine.memory.context.records.own_nodes import list_own_nodes, may_be_own, select_latest
 from engine.memory.reads.user_fields import ValueSuppliers
 from memql.catalog.access_rules import AccessRule
-from memql.catalog.prompt_rules import NodeDisplay
+from memql.catalog.prompt_rules import NodeDisplay, ShownRelation
 
 
 def find_always_shown(lookup: Lookup, requested: Sequence[RecordList]) -> tuple[list[RecordList], list[RecordList]]:
@@ -79,11 +79,20 @@ def _remove_words_of_others(lookup: Lookup, display: NodeDisplay) -> NodeDisplay
     def is_by_others(label: str) -> bool:
         return types[label].has_authors or (types[label].is_private and not is_own)
 
+    def remove_open_order(field: ShownRelation) -> ShownRelation:
+        """Whoever may change the values of an order chooses the neighbours that are shown."""
+        order = field.order
+        neighbour = types[field.label]
+        if order is None or order.source != "neighbour" or neighbour.is_private:
+            return field
+        is_open = any(each.name == order.name and _is_open_to_users(each.access) for each in neighbour.properties)
+        return replace(field, order=None) if is_open else field
+
     return replace(
         display,
         omits_other_users=not display.is_private,
         properties=tuple(field for field in display.properties if display.is_private or field.name not in open_names),
-        relations=tuple(field for field in display.relations if not is_by_others(field.label)),
+        relations=tuple(remove_open_order(field) for field in display.relations if not is_by_others(field.label)),
     )
 
 

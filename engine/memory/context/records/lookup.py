@@ -2,7 +2,6 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from datetime import date, datetime, time
 from functools import cached_property, lru_cache
 from typing import NamedTuple, cast
 
@@ -10,10 +9,8 @@ import numpy as np
 from numpy.typing import NDArray
 
 from engine.database.projections.columns.adjacency import Direction
-from engine.database.projections.columns.properties import ABSENT, DATE, DATETIME
 from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.projections.texts.terms import tokenize_query
-from engine.database.query.batch import PropertyValues
 from engine.database.query.columns.labels import find_label_mask
 from engine.database.query.item_queries.typed_nodes import TypedNodes
 from engine.database.query.lazy_values import LazyGraph
@@ -22,19 +19,16 @@ from engine.database.search.signals import Vector
 from engine.embedding.openai_compatible import embed_for_read
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.records.intent import classify_intent
+from engine.memory.context.records.magnitudes import measure_values
 from engine.memory.context.records.search_words import SearchWord, find_search_words
 from engine.memory.context.request import Request
 from engine.model.references import DOMAINS
 from engine.text.analyzer import compose, split_identifier
 from engine.text.english.grammar import FIRST_PERSON
-from engine.text.time_expressions import DAY
 from memql.catalog.prompt_rules import NodeDisplay
 from memql.errors import Refusal
-from memql.types.comparison import as_time
 from memql.types.graph_values import Datum
 from memql.types.plain_nodes import join_texts
-from memql.types.temporal.datetimes import DateTime, LocalDateTime
-from memql.types.values import micros
 
 MAX_LISTED = 10
 """So many nodes are listed if there are no others. Of more, a list has `SAMPLE_SIZE`."""
@@ -42,7 +36,6 @@ SAMPLE_SIZE = 5
 _PROSE_WORDS = 10
 _PERSONAL_WORDS = 4
 """As many as "I just placed an order" needs."""
-_EPOCH_ORDINAL = date(1970, 1, 1).toordinal()
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -100,18 +93,6 @@ def find_identifier_terms(name: str) -> tuple[str, ...]:
 def is_prose(value: object) -> bool:
     """Return whether a value describes something. A shorter text is a name, which resembles requests by chance."""
     return isinstance(value, str) and value.count(" ") >= _PROSE_WORDS
-
-
-def _to_micros(value: Datum) -> float:
-    """A date counts as its noon."""
-    match moment := as_time(value):
-        case datetime():
-            return micros(moment)
-        case date():
-            return micros(datetime.combine(moment, time(12)))
-        case DateTime() | LocalDateTime():
-            return moment.nanos // 1_000
-    return -np.inf
 
 
 class Lookup:
@@ -226,21 +207,10 @@ class Lookup:
 
     def read_times(self, display: NodeDisplay, versions: Numbers) -> NDArray[np.float64]:
         """Return the values of the type's `time_property` in microseconds; a missing one is before all others."""
-        times = np.full(len(versions), -np.inf)
         if not display.time_property:
-            return times
+            return np.full(len(versions), -np.inf)
         values = TypedNodes(self._graph, display.label).read_property(display.time_property, versions)
-
-        # A user may have thousands of nodes, so only the values that a column doesn't hold as numbers are converted.
-        others = np.arange(len(versions))
-        if isinstance(values, PropertyValues):
-            codes = values.property_column.type_codes.take(values.numbers)
-            numbers = values.property_column.numbers.take(values.numbers)
-            times[codes == DATETIME] = numbers[codes == DATETIME]
-            times[codes == DATE] = (numbers[codes == DATE] - _EPOCH_ORDINAL + 0.5) * DAY
-            others = np.flatnonzero(~np.isin(codes, (ABSENT, DATE, DATETIME)))
-        times[others] = list(map(_to_micros, values.take(others).datums(self._graph)))
-        return times
+        return measure_values(values, self._graph)
 
     def read_texts(self, versions: Numbers) -> list[str]:
         """Return the names and the offered texts of each node, one on a line."""

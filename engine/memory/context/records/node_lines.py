@@ -13,10 +13,18 @@ from datetime import datetime
 from functools import lru_cache
 from typing import Any, NamedTuple
 
+import numpy as np
+
 from engine.database.projections.columns.adjacency import RelationSteps
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.messages import find_terms
-from engine.memory.context.records.neighbours import follow_field, list_distinct_ends, select_steps
+from engine.memory.context.records.neighbours import (
+    RequestedNames,
+    follow_field,
+    select_distinct_ends,
+    select_steps,
+    sort_steps,
+)
 from engine.memory.context.state_lines import StateLine
 from engine.memory.context.text import NOT_THE_USERS, join_lines
 from engine.memory.context.tokens import estimate_prompt_tokens
@@ -131,7 +139,7 @@ class NodeWriter:
 
     def write(self, node: ItemState, display: NodeDisplay) -> tuple[list[StateLine], list[Neighbour]]:
         """Return the line of a node in ever shorter forms, and the neighbours whose own relations are asked for."""
-        rows = [row for field in display.relations if (row := self._read_row(node, field))]
+        rows = [row for field in display.relations if (row := self._read_row(node, display, field))]
         rows.sort(key=lambda row: (not row.is_asked, row.count))
         rows = rows[:_MAX_RELATIONS]
         cut_rows = [row if row.is_asked else row.cut(_MAX_NEIGHBOURS) for row in rows]
@@ -207,7 +215,7 @@ class NodeWriter:
 
     # Neighbours
 
-    def _read_row(self, node: ItemState, field: ShownRelation) -> _Row | None:
+    def _read_row(self, node: ItemState, display: NodeDisplay, field: ShownRelation) -> _Row | None:
         steps = follow_field(self._view, node, field)
         count = len(steps.rows)
         if not count:
@@ -215,7 +223,7 @@ class NodeWriter:
 
         is_asked = self._is_asked(field)
         limit = _MAX_ASKED_NEIGHBOURS if is_asked or count <= _MAX_WHOLE_NEIGHBOURS else _MAX_NEIGHBOURS
-        steps = select_steps(self._corpus, steps, self._named, limit)
+        steps = select_steps(self._corpus, field, steps, self._find_names(node, display, field), limit)
         return _Row(field.field, self._read_neighbours(field, steps, is_single=count == 1), count, is_asked)
 
     def _read_member_row(self, node: ItemState, display: NodeDisplay, field: ShownRelation) -> _Row | None:
@@ -227,26 +235,45 @@ class NodeWriter:
             return None
 
         if is_long:
-            steps = select_steps(self._corpus, steps, self._named, _MAX_NEIGHBOURS)
+            steps = select_steps(self._corpus, field, steps, self._find_names(node, display, field), _MAX_NEIGHBOURS)
+        else:
+            steps = sort_steps(self._view, field, steps)
         return _Row(field.field, self._read_neighbours(field, steps, is_single=False), count, is_asked)
 
+    def _find_names(self, node: ItemState, display: NodeDisplay, field: ShownRelation) -> RequestedNames:
+        """Return how the request names neighbours. The words that name the node or the field name none of them."""
+        other = self._displays[field.label]
+        own_name = self._describe(node, display).values.get(display.caption, "")
+        stems = self._stems - find_stems(f"{own_name} {display.title} {field.field} {field.type} {other.title}")
+
+        def has_part(neighbour: ItemState) -> bool:
+            name = self._describe(neighbour, other).values.get(other.caption, "")
+            return not stems.isdisjoint(find_stems(str(name)))
+
+        return RequestedNames(self._named, has_part)
+
     def _read_names(self, node: ItemState, field: ShownRelation) -> _Row | None:
-        """Return the names of the neighbours in a field. Of many, these are the last that were related."""
+        """Return the names of the neighbours in a field. Of many, these are the first in its order."""
         display = self._displays[field.label]
-        roots = list_distinct_ends(follow_field(self._view, node, field))
-        if not display.caption or not len(roots):
+        steps = follow_field(self._view, node, field)
+        count = len(np.unique(steps.ends))
+        if not display.caption or not count:
             return None
 
-        shown = roots if len(roots) <= _MAX_WHOLE_NEIGHBOURS else roots[-_MAX_NEIGHBOURS:]
+        limit = count if count <= _MAX_WHOLE_NEIGHBOURS else _MAX_NEIGHBOURS
+        shown = select_distinct_ends(self._view, field, steps, limit)
         items = self._view.items(self._view.scope.visible_versions(shown))
         neighbours = [Neighbour(item, display, self.format_reference(item, display)) for item in items]
-        return _Row(field.field, neighbours, len(roots))
+        return _Row(field.field, neighbours, count)
 
     def _read_neighbours(self, field: ShownRelation, steps: RelationSteps, *, is_single: bool) -> list[Neighbour]:
         display = self._displays[field.label]
-        # One of many has only the properties that are asked for, unless nothing else stands for it.
+        # One of many has only the properties that are asked for or order it, unless nothing else stands for it.
         is_brief = not is_single and bool(display.caption)
-        fields = [each for each in display.properties if not is_brief or self._is_asked(each)]
+        order_name = field.order.name if field.order and field.order.source == "neighbour" else None
+        fields = [
+            each for each in display.properties if not is_brief or self._is_asked(each) or each.name == order_name
+        ]
 
         neighbours = []
         items = self._view.items(self._view.scope.visible_versions(steps.ends))
