@@ -115,7 +115,8 @@ def test_any_edit_is_refused_or_gives_a_schema(edits):
 
 
 ORDERED = """type A @context(fields: ["name", "age", "sizes"]) {{ name: String age: Int pay: Int sizes: [Int] }}
-type B @context{fields} {{ b: Int a: {type_} @relationship(type: "R", direction: OUT, properties: "P") @context{order} }}
+type B @context{fields} {{ b: Int a: {type_} @context{order}
+  @relationship(type: "R", direction: OUT, properties: "P") }}
 type P @relationshipProperties {{ cost: Int }}"""
 
 
