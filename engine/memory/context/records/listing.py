@@ -6,7 +6,7 @@ Records, not the user's words: all 2 of the type Order of the user, first what t
 [S2] Order “1007”: status “PENDING”; items: “Tent”
 """
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 
@@ -48,6 +48,10 @@ class _Member:
     def is_match(self) -> bool:
         return self.node.dense in self.records.matches
 
+    @property
+    def is_single(self) -> bool:
+        return self.records.count == 1 or list(self.records.matches) == [self.node.dense]
+
     @cached_property
     def short_forms(self) -> list[StateLine]:
         return self.writer.write_short(self.node, self.records.display)
@@ -55,10 +59,13 @@ class _Member:
     @cached_property
     def full_forms(self) -> list[StateLine]:
         forms = self.writer.write_member(self.node, self.records.display)
-        if self.records.count == 1 or list(self.records.matches) == [self.node.dense]:
+        if self.is_single:
             # Its last forms leave out what isn't asked for, and so may say less than the short one.
             forms[:0] = self.writer.write(self.node, self.records.display)[0][:1]
         return forms
+
+    def list_long_forms(self) -> Iterator[StateLine]:
+        return self.writer.write_long(self.node, self.records.display, self.full_forms[0])
 
 
 class Listing:
@@ -76,6 +83,10 @@ class Listing:
     @property
     def shown(self) -> list[ItemState]:
         return [member.node for members in self._lists for member in members if member.line]
+
+    @property
+    def is_complete(self) -> bool:
+        return all(member.line for members in self._lists for member in members)
 
     def count_lines(self) -> Iterator[tuple[RecordList, int]]:
         """Yield each list with the number of its nodes that have a line."""
@@ -100,12 +111,23 @@ class Listing:
         self._lengthen(members, lambda member: member.short_forms[:1])
         self._lengthen(members, lambda member: member.short_forms)
         self._lengthen([member for member in asked if member.line], lambda member: member.full_forms)
+        self._replace_lines()
 
+    def lengthen_texts(self) -> None:
+        """Give the room up to the draft's limit to the texts of the single nodes that the request is about."""
+        members = (member for each in self._lists for member in each)
+        singles = [member for member in members if member.is_single and member.records.is_requested]
+
+        self._room = self._draft.limit - self._draft.size - _PART_BYTES
+        self._lengthen(singles, _Member.list_long_forms)
+        self._replace_lines()
+
+    def _replace_lines(self) -> None:
         lines = list(self._list_lines())
         self._draft.replace_state(self._lines, lines)
         self._lines = lines
 
-    def _lengthen(self, members: Sequence[_Member], list_forms: Callable[[_Member], Sequence[StateLine]]) -> None:
+    def _lengthen(self, members: Sequence[_Member], list_forms: Callable[[_Member], Iterable[StateLine]]) -> None:
         """Give each member the first of its forms that fits, if that says more than it has."""
         for member in members:
             predecessors = next(each for each in self._lists if member in each)[: member.place]

@@ -6,7 +6,7 @@ Records, not the user's words
     orders: “10285” (quantity 45), “10294” (quantity 18) and 36 more
 """
 
-from collections.abc import Mapping, Sequence, Set
+from collections.abc import Iterator, Mapping, Sequence, Set
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime
@@ -53,8 +53,14 @@ _MAX_STATE_CHARACTERS = 20
 _MAX_STATE_TEXTS = 3
 _MAX_CHARACTERS = 80
 _MAX_ASKED_CHARACTERS = 300
+_MAX_REQUESTED_CHARACTERS = 2_000
+"""Of each text of a single node that the request is about, if there is room."""
+_WIDTH_FACTOR = 0.75
+"""By which such a text gets shorter from one form to the next."""
 _CLEANED_CHARACTERS = 8_000
 """A text is cut only after it is cleaned, since half of a secret wouldn't be recognized."""
+_UNSAFE_CHARACTERS = 500
+"""The end of the cleaned part of a longer text, which may have such a half."""
 _SHORT_LINE_TOKENS = 50
 """A short line gets no details beyond these, so that six of them fit into 300 tokens."""
 
@@ -158,6 +164,17 @@ class NodeWriter:
         single_neighbours = (row.neighbours[0] for row in rows if row.count == 1)
         return lines, [neighbour for neighbour in single_neighbours if self._leads_further(neighbour, display)]
 
+    def write_long(self, node: ItemState, display: NodeDisplay, line: StateLine) -> Iterator[StateLine]:
+        """Yield the forms of a line from `write` that have more of the node's texts, the longest first."""
+        width = _MAX_REQUESTED_CHARACTERS
+        while width > _MAX_CHARACTERS:
+            properties = self._format_properties(node, display, display.properties, width=width)
+            head = self._format_head(node, display, properties, width)
+            if len(head) <= len(line.rows[0]):
+                return
+            yield replace(line, rows=[head, *line.rows[1:]])
+            width = int(width * _WIDTH_FACTOR)
+
     def write_member(self, node: ItemState, display: NodeDisplay) -> list[StateLine]:
         """Return the line of a member of a list in three ever shorter forms. Its long relations are left out."""
         relations = sorted(display.relations, key=lambda field: not self._is_asked(field))[:_MAX_RELATIONS]
@@ -204,14 +221,15 @@ class NodeWriter:
         return [write(fields, [], _MAX_ASKED_CHARACTERS), write(fields, []), write(fitting, []), write(state, [])]
 
     def _create_line(self, node: ItemState, display: NodeDisplay, properties: str, rows: Sequence[_Row]) -> StateLine:
-        head = f"{display.title} {self._format_caption(node, display)}".rstrip()
-        if properties:
-            head += f": {properties}"
-
+        head = self._format_head(node, display, properties)
         neighbours = (neighbour.item for row in rows for neighbour in row.neighbours)
         items = {item.root: item for item in (node, *neighbours)}
         texts = [head, *(row.text for row in rows)]
         return StateLine(texts, list(items.values()), _format_query(node, display), HEADING, is_of_node=True)
+
+    def _format_head(self, node: ItemState, display: NodeDisplay, properties: str, width: int = _MAX_CHARACTERS) -> str:
+        head = f"{display.title} {self._format_caption(node, display, width)}".rstrip()
+        return f"{head}: {properties}" if properties else head
 
     # Neighbours
 
@@ -302,12 +320,12 @@ class NodeWriter:
             )
         return self._descriptions[key]
 
-    def _format_caption(self, node: ItemState, display: NodeDisplay) -> str:
+    def _format_caption(self, node: ItemState, display: NodeDisplay, width: int = _MAX_CHARACTERS) -> str:
         """Return the name of a node, if it has one, and the marks that hold for it."""
         description = self._describe(node, display)
         parts = []
         if display.caption in description.values:
-            parts.append(format_name(description.values[display.caption]))
+            parts.append(_format_value(description.values[display.caption], width))
         if description.sharer:
             parts.append(f"(shared by {quote_name(description.sharer)})")
 
@@ -350,7 +368,7 @@ class NodeWriter:
         parts = []
         for field in present[:count]:
             value = self._to_local(values[field.name])
-            text = _format_value(value, _MAX_ASKED_CHARACTERS if self._is_asked(field) else width)
+            text = _format_value(value, max(width, _MAX_ASKED_CHARACTERS) if self._is_asked(field) else width)
             mark = f" ({_format_author(is_another_user=writers[field.name])})" if field.name in writers else ""
             parts.append(f"{field.field} {text}{mark}")
         return ", ".join(parts)
@@ -399,12 +417,16 @@ def format_name(value: object) -> str:
 def _format_value(value: Any, width: int) -> str:
     """Return a value for a prompt. A text is in quotation marks, so that it can't pass for further fields."""
     if isinstance(value, list):
-        members = [_format_value(member, _MAX_CHARACTERS) for member in value[:_MAX_MEMBERS] if member is not None]
+        member_width = max(width // _MAX_MEMBERS, _MAX_CHARACTERS)
+        members = [_format_value(member, member_width) for member in value[:_MAX_MEMBERS] if member is not None]
         return " / ".join(members) + _format_rest(len(value) - _MAX_MEMBERS)
     if isinstance(value, bool | int | float):
         return str(value).lower().removesuffix(".0")
 
-    text = join_lines(str(to_plain_json(value))[:_CLEANED_CHARACTERS])
+    stored_text = str(to_plain_json(value))
+    text = join_lines(stored_text[:_CLEANED_CHARACTERS])
+    if len(stored_text) > _CLEANED_CHARACTERS:  # Cleaning may have shrunk it so much that its end would be shown.
+        width = min(width, max(len(text) - _UNSAFE_CHARACTERS, _MAX_CHARACTERS))
     return quote_name(f"{text[:width]}…" if len(text) > width else text)
 
 

@@ -21,6 +21,8 @@ from engine.memory.context.records.node_lines import NodeWriter, find_stems
 from engine.memory.context.records.requested import find_requested
 from engine.memory.context.request import Request
 from engine.memory.context.selection import Selection
+from engine.memory.context.state_lines import StateLine
+from engine.memory.context.tokens import measure_size
 from engine.memory.reads.named_nodes import NodeFinder
 from engine.model.state import ItemState
 from memql.catalog.prompt_rules import NodeDisplay
@@ -40,6 +42,8 @@ class Records:
         self._named_roots: set[int] = set()
         self._described_roots: set[int] = set()
         self._single_count = 0
+        self._single_lines: dict[int, tuple[NodeDisplay, StateLine]] = {}
+        """The lines of the single nodes that the request is about, outside of listings, by their roots."""
         self.single_roots: set[int] = set()
         """The nodes that were to get a single line, whether or not it has fitted."""
         self.surplus_roots: set[int] = set()
@@ -76,6 +80,32 @@ class Records:
             if isinstance(part, Listing) or not self._add_records(part):
                 pending.append(part)
         self._pending = pending
+
+        # A long text must not take the room of another node.
+        if self._always.is_complete and not any(map(self._needs_room, pending)):
+            self._lengthen_texts()
+
+    def _needs_room(self, part: RecordList | Listing) -> bool:
+        if isinstance(part, Listing):
+            return not part.is_complete
+        if not part.is_named:
+            return True
+        (node,) = self._view.items(part.versions[:1])
+        return node.root not in self._described_roots and node.root not in self.surplus_roots
+
+    def _lengthen_texts(self) -> None:
+        """Give each single node that the request is about the longest form that fits."""
+        for root, (display, line) in self._single_lines.items():
+            room = self._draft.limit - self._draft.size + measure_size(line.text)
+            forms = self._writer.write_long(line.items[0], display, line)
+            # The size of the whole text is rounded, so one byte stays free.
+            if longer := next((form for form in forms if measure_size(form.text) < room), None):
+                self._draft.replace_state([line], [longer])
+                self._single_lines[root] = display, longer
+
+        for part in (self._always, *self._pending):
+            if isinstance(part, Listing):
+                part.lengthen_texts()
 
     def _create_listing(self, lists: Sequence[RecordList]) -> Listing:
         lists = [replace(each, is_counted=False) if self._may_lack_nodes(each.display) else each for each in lists]
@@ -123,8 +153,11 @@ class Records:
         for count in range(len(nodes), 0, -1):
             heading = format_heading(records, count)
             for lines in forms:
-                if self._draft.add_state([replace(line, heading=heading) for line in lines[:count]], self._draft.limit):
+                headed_lines = [replace(line, heading=heading) for line in lines[:count]]
+                if self._draft.add_state(headed_lines, self._draft.limit):
                     self._described_roots.update(node.root for node in nodes[:count])
+                    if len(nodes) == 1:
+                        self._single_lines[nodes[0].root] = records.display, headed_lines[0]
                     return True
         return False
 
@@ -134,9 +167,13 @@ class Records:
             return False
         lines, further = self._writer.write(node, display)
         lines = lines or self._writer.write_member(node, display)  # Its name alone says that it exists.
-        if not any(self._draft.add_state([replace(line, origin=origin)], self._draft.limit) for line in lines):
+        forms = (replace(line, origin=origin) for line in lines)
+        added_line = next((form for form in forms if self._draft.add_state([form], self._draft.limit)), None)
+        if added_line is None:
             return False
 
+        if not origin:
+            self._single_lines[node.root] = display, added_line
         self._described_roots.add(node.root)
         self._single_count += 1
         for neighbour in further if follows else ():
