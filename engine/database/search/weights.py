@@ -228,8 +228,8 @@ SELECTION_WEIGHTS = {
     "possible change": 0.03,  # From this on, the likeliest later one competes, with that share of the earlier's odds
     "missed change": 6.0,  # times this, since a needless line costs less than a missed change.
     "length": 1.2,  # Of the logarithm of its length beyond a usual one, since it takes more of the budget.
-    "passage": -0.7,  # What a passage or a whole message gains against its single sentences,
-    "passage, for an order": 2.0,  # and what it gains besides if the request is an order.
+    "passage": -2.0,  # What a passage or a whole message gains against its single sentences,
+    "passage, for an order": 3.0,  # and what it gains besides if the request is an order.
     "thread": 1.0,  # A thread is left out if its best sentence scores so much less than the best of all.
     "same message": 0.7,  # Times the root of the sentences that the text has of the same message.
     "same conversation": 0.3,  # For a request about several things: other instances were told on other days.

@@ -37,7 +37,7 @@ from engine.memory.context.records.records import Records
 from engine.memory.context.records.replaced_values import ReplacedValues
 from engine.memory.context.relative_dates import select_dated
 from engine.memory.context.request import Request
-from engine.memory.context.selection import Selection
+from engine.memory.context.selection import Selection, is_statement
 from engine.memory.context.session_start import add_decisions, add_last_session, add_lessons
 from engine.memory.context.state import answers
 from engine.memory.context.state.own_items import OwnItems
@@ -113,6 +113,7 @@ class Sources:
             : request.max_tokens // _TOKENS_PER_LINE
         ]
         self.draft.prepare([each.message for each in (*likely, *(line.sentences[0] for line in self.pinned))])
+        later.prepare([each for each in likely if is_statement(each)])
         self._shared_pins = find_shared_lines(corpus, request)
         self.documents = AlwaysDocuments(corpus, request, sections.always, self.draft) if sections.always else None
         self._nodes = None
