@@ -11,11 +11,13 @@ from pathlib import Path
 from bench.inputs.files import Entry
 
 FOLDER = Path("data", "tau2", "domains", "banking_knowledge")
+_FIRST_TASK = "tasks/task_001.json"
 _MIN_WORDS = 10
 """The instructions of a simulated customer quote what to say. Shorter quotations are names and single answers."""
 
 
 def build_bank(checkout: Path) -> list[Entry]:
+    (checkout / FOLDER / _FIRST_TASK).stat()  # In a wrong folder, the patterns below would just find nothing.
     pages = [json.loads(path.read_bytes()) for path in sorted((checkout / FOLDER).glob("documents/*.json"))]
 
     tasks = []

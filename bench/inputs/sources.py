@@ -8,6 +8,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from zipfile import BadZipFile
 
+from yaml import YAMLError
+
 from bench.inputs import bank, beam, chunking, handbooks, linked, locomo, memora, mentions, runs, shop, xquad, years
 from bench.inputs.files import Entry
 
@@ -114,7 +116,7 @@ def build_input(wanted: Input, checkout: Path) -> list[Entry]:
         entries = wanted.build(*clones)
     except OSError as error:
         raise CheckoutError(f"MISSING_FILE: can't read {error.filename}: {error.strerror}.", wanted.sources) from error
-    except (ValueError, LookupError, TypeError, AttributeError, BadZipFile, csv.Error) as error:
+    except (ValueError, LookupError, TypeError, AttributeError, BadZipFile, csv.Error, YAMLError) as error:
         problem = (
             f"WRONG_FORMAT: a file in {checkout} is damaged or has another format ({type(error).__name__}: {error})."
         )

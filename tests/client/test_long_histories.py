@@ -75,8 +75,12 @@ def test_identifier_decides_among_similar_reports(ann):
             for number, code in enumerate(codes)
         ),
     )
-    (line,) = ann.context("Write a short report on batch KX-13-11 for the buyer.", max_tokens=40, explain=True).lines
+    lines = ann.context("Write a short report on batch KX-13-11 for the buyer.", max_tokens=100, explain=True).lines
+    (line,) = (each for each in lines if "identifier" in each.signals)
     assert line.text == "Ann: Batch KX-13-11 has left the kiln. Of its tiles, 60 were cracked."
+
+    (hit,) = ann.search("What became of batch KX-13-11?", limit=1)
+    assert "KX-13-11" in hit.text
 
 
 def test_rule_comes_with_the_words_that_say_what_it_is_about(ann):
@@ -105,7 +109,8 @@ def test_guessed_lines_leave_most_of_the_room(ann, tokens):
     assert 0 < ann.context("Hello!", max_tokens=tokens).tokens <= 0.15 * tokens
 
     # An empty request asks for the rules.
-    assert ann.context("").text.count("name of the branch") == len(things)
+    rules = ann.context("").text
+    assert all(f"top of all {thing}" in rules for thing in things)
 
 
 def test_short_page_comes_whole(memql_db, ann):

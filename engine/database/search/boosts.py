@@ -1,9 +1,10 @@
 """What raises or lowers the score of an item, beside its words and its meaning.
 
-For a question: who said it, when it was said, what time it tells of, how long it is, and whether it is a question
-itself. For any search: how important it is, how recent, and how much it is used.
+For a question: who said it, when it was said, what time it tells of, whether it has the question's codes, how long it
+is, and whether it is a question itself. For any search: how important it is, how recent, and how much it is used.
 """
 
+import math
 from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import datetime
@@ -18,6 +19,7 @@ from engine.database.search.passages import PassageQuery, find_passages
 from engine.database.search.question_parser import Question
 from engine.database.search.ranking import MIN_BEST_RELEVANCE, Boost, DenseIds, Fusion, ScaledScores, Scores
 from engine.model.state import ItemState
+from engine.text.identifiers import find_identifiers, has_identifier
 from engine.text.time_expressions import DAY, TimeSpan, find_time_spans, mentions_time
 from memql.types.values import micros
 
@@ -30,6 +32,8 @@ _MAX_NEAR_SPAN = 7 * DAY
 _MAX_TEXT_LENGTH = 2_000
 """Characters from which only the best passage of a text is searched for times."""
 _SPAN_BYTES = 150
+_MAX_IDENTIFIERS, _MAX_SEARCHED_LENGTH = 8, 20_000
+"""The codes of a question that count, and the characters of a text in which they are sought."""
 DEFAULT_IMPORTANCE = 0.5
 """That of an item without one, so that it ranks above those that are known to be unimportant."""
 
@@ -51,6 +55,7 @@ class QuestionBoosts:
         self._view = view
         self._question = question
         self._passage_query = passage_query
+        self._identifiers = find_identifiers(question.text)[:_MAX_IDENTIFIERS]
         self._erasure_count = view.scope.columns.erasure_count
         self._accounts: dict[bytes, list[_Account]] = {}
 
@@ -73,6 +78,8 @@ class QuestionBoosts:
                 Boost("said then", weights["said then"], self._match_moments, relevance),
                 Boost("about then", weights["about then"], self._match_accounts, relevance),
             ]
+        if self._identifiers:
+            boosts.append(Boost("identifier", weights["identifier"], self._match_identifiers))
         if question.asks_when:
             boosts.append(Boost("when", weights["when"], self._names_time))
         return boosts
@@ -81,6 +88,18 @@ class QuestionBoosts:
         counts = self._view.stores.texts.traits.passage_counts(dense_ids)
         logarithms: NDArray[np.float64] = np.log(np.maximum(counts, 1))
         return logarithms
+
+    def _match_identifiers(self, dense_ids: DenseIds) -> NDArray[np.float64]:
+        """Return 1 for the only item with a code of the question, and less if several have it. The index of words has
+        only its parts, which similar codes share."""
+        view = self._view
+        texts = [view.catalog.text_of(item.kind, item.properties) for item in view.items(dense_ids.tolist())]
+
+        matches = np.zeros(len(texts))
+        for identifier in self._identifiers:
+            has_it = np.array([has_identifier(text[:_MAX_SEARCHED_LENGTH], identifier) for text in texts], np.bool_)
+            matches = np.maximum(matches, has_it / math.sqrt(max(has_it.sum(), 1)))
+        return matches
 
     def _match_moments(self, dense_ids: DenseIds) -> list[float]:
         """Return how well the day of each item matches the times in the question, from 0 to 1."""

@@ -16,7 +16,7 @@ SIGNAL_NAMES: Mapping[str, str] = {
     "speaker": "author", "said then": "time", "about then": "mentioned_time", "when": "any_time",
     "question": "question", "answer": "answer", "names": "names", "length": "length",
     "importance": "importance", "recency": "recency", "use": "use", "own": "own",
-    "origin": "origin", "hop": "hop", "section": "section",
+    "origin": "origin", "hop": "hop", "section": "section", "identifier": "identifier",
 }  # fmt: skip
 """The names of signals and boosts in MemQL and GraphQL."""
 CALLERS_SIGNALS = ("graph", "importance", "recency", "use")

@@ -41,6 +41,7 @@ SEARCH_WEIGHTS = {
     "when": 1.0,  # The question asks for a time, and the text names one.
     "said then": 2.0,
     "about then": 2.0,
+    "identifier": 3.0,  # It alone has a code of the question, such as BK-65480.
     "question": -2.0,  # An item that only asks answers nothing.
     "length": -2.0,  # Of the logarithm of its passages: among many, a long reply has a good one by chance.
     # The second hop, which reads the totals as log odds.
@@ -103,6 +104,7 @@ SENTENCE_WEIGHTS = {
     "message": 0.4,  # The z-score of its message in the search.
     "message between people": 1.0,  # There the speaker and the neighbours say more than the sentence does.
     "time": 1.2,  # What the search adds for a time in the request, once more: it should select.
+    "identifier": 0.5,  # Likewise for a code.
     "caller's weights": 1.0,  # Likewise for `near`, importance, recency and use.
     "subject": 0.6,  # It shares one with the request, perhaps without any common word.
     "subject, for advice": 1.3,
@@ -156,6 +158,7 @@ SECTION_WEIGHTS = {
     "question": -1.7,
     "length": 0.6,
     "time": 1.2,
+    "identifier": 0.0,  # The score of its section has it already.
     "caller's weights": 1.0,
 }
 """The score of a sentence of a document, on the same scale. The weights are halfway between the fit and an earlier

@@ -227,7 +227,11 @@ class Hits:
                 sum((part.share for part in ranking.parts if part.name in names), np.zeros(len(totals))), 0
             )
 
-        self._signals = {"time": add_parts("said then", "about then"), "caller's weights": add_parts(*CALLERS_SIGNALS)}
+        self._signals = {
+            "time": add_parts("said then", "about then"),
+            "identifier": add_parts("identifier"),
+            "caller's weights": add_parts(*CALLERS_SIGNALS),
+        }
 
     def find_rows(self, sentences: Sequence[Sentence]) -> Numbers:
         """Return the row of each sentence's message; -1 if that is no hit."""

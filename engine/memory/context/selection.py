@@ -79,8 +79,8 @@ class Selection:
         return self.add_sentences(needed, cause)
 
     def add_passage(self, lead: Sentence, others: Sequence[Sentence]) -> bool:
-        """Add a sentence and others of its message, with what all of them need. A log adds its matches alone."""
-        if self._is_repeat(lead) or self._find_restating(lead):
+        """Add a sentence and others of its message, with what all of them need. A log is never quoted whole."""
+        if read_log_words(lead) or self._is_repeat(lead) or self._find_restating(lead):
             return True
 
         others = [each for each in others if not (read_log_words(each) or self._is_repeat(each))]

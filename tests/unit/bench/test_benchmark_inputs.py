@@ -13,7 +13,7 @@ import pytest
 from bench.changes import create_histories
 from bench.facts import read_chats
 from bench.harness.histories import Request, read_histories
-from bench.inputs import chunking, linked, memora, xquad
+from bench.inputs import bank, chunking, linked, memora, xquad
 from bench.inputs.__main__ import main
 from bench.inputs.files import SELECTIONS, read_entries
 from bench.inputs.sources import INPUTS, compute_digest
@@ -106,11 +106,33 @@ def write_xquad(checkout: Path) -> None:
         write_json(checkout / f"xquad.{language}.json", {"data": articles})
 
 
+def write_years(checkout: Path) -> None:
+    """JSON is YAML too."""
+    session = {"id": "000010", "narrative_date": "2024-05-04T08:00:00-08:00", "messages": ["I am Mo.", "Use tin."]}
+    facts = [
+        {"id": "1", "statement": "The user is Mo.", "source_session_ids": ["000010"]},
+        {"id": "2", "statement": "Mo wants tin.", "source_session_ids": ["000010"]},
+    ]
+    order = {"test": "Order the roof.", "narrative_anchor_date": "2024-06-01T00:00", "load_bearing_facts": ["1", "2"]}
+    write_json(checkout / "registry/personas/morgan/life_sim.yaml", {"sessions": [session]})
+    write_json(checkout / "registry/personas/morgan/facts.yaml", {"facts": facts})
+    write_json(checkout / "tests/morgan/1.yaml", order)
+
+
+def write_bank(checkout: Path) -> None:
+    write_json(checkout / bank.FOLDER / "documents/fees.json", {"id": "fees", "title": "Fees", "content": "None."})
+    for number in (1, 2, 3):
+        instructions = f'Your name is "Mo". Say "Hello, I would like to know the fees of my card number {number}."'
+        task = {"user_scenario": {"instructions": instructions}, "required_documents": ["fees"]}
+        write_json(checkout / bank.FOLDER / f"tasks/task_{number:03}.json", task)
+
+
 @pytest.fixture
 def checkout(tmp_path: Path) -> Path:
     """A folder with the files of all sources."""
     (folder := tmp_path / "checkout").mkdir()
-    for write in (write_locomo, write_beam, write_memora, write_chunking, write_linked, write_xquad):
+    writers = write_locomo, write_beam, write_memora, write_chunking, write_linked, write_xquad, write_years, write_bank
+    for write in writers:
         write(folder)
     return folder
 
@@ -184,6 +206,17 @@ def test_linked_questions_have_their_documents_and_sentences(checkout: Path) -> 
         [question], texts = entry["questions"], {each["key"]: each["text"] for each in entry["documents"]}
         assert question["evidence"] == ["Ada built it."]
         assert [texts[key] for key in question["supporting"]] == ["It is hot. Ada built it."]
+
+
+def test_an_order_needs_its_facts_apart_from_the_name(checkout: Path) -> None:
+    file = build("years", checkout)
+    assert read_entries(file)[0]["orders"][0]["facts"] == [{"statement": "Mo wants tin.", "messages": ["000010"]}]
+    assert read_histories(file)[0].requests == [Request("Order the roof.", "order", messages=frozenset({"000010"}))]
+
+
+def test_the_bank_has_the_opening_message_of_every_second_task(checkout: Path) -> None:
+    [entry] = read_entries(build("bank", checkout))
+    assert [task["message"][-9:] for task in entry["tasks"]] == ["number 1.", "number 3."]
 
 
 def assert_refused(name: str, folder: Path, problem: str) -> None:

@@ -12,11 +12,11 @@ from typing import Any
 from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
 from engine.memory.context.calls.fields import Focus, format_fields, list_leaves, quote_text
-from engine.memory.context.calls.identifiers import has_identifier, is_identifier
 from engine.memory.context.tokens import measure_size
 from engine.model.calls import is_call, read_call
 from engine.model.state import ItemState
 from engine.text.english.calls import PREVIEW_ARGUMENTS, PREVIEW_STATES, STATUS_FIELDS
+from engine.text.identifiers import has_identifier, is_identifier
 from memql.catalog.kinds import CALL_KIND
 from memql.text.call_formats import parse_json
 from memql.text.call_outcomes import read_command

@@ -13,10 +13,10 @@ from dataclasses import dataclass, field
 from itertools import groupby
 from typing import Any, NamedTuple
 
-from engine.memory.context.calls.identifiers import is_identifier
 from engine.memory.context.messages import find_terms
 from engine.memory.context.tokens import measure_size
 from engine.text.english.calls import STATUS_FIELDS
+from engine.text.identifiers import is_identifier
 from memql.text.excerpts import OMISSION
 
 Path = tuple[str | int, ...]

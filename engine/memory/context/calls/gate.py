@@ -7,12 +7,12 @@ the past or the user's own things, or have most of its words in one call.
 from typing import NamedTuple
 
 from engine.embedding.contract import Embedder
-from engine.memory.context.calls.identifiers import find_identifiers
 from engine.memory.context.calls.intent import CALL_INTENTS, classify_call_intent
 from engine.memory.context.messages import find_terms
 from engine.memory.context.records.intent import MIN_OWN_INTENT, classify_intent
 from engine.memory.context.request import Request
 from engine.text.annotation import LIKELY
+from engine.text.identifiers import find_identifiers
 from engine.text.labels.classifier import Vector
 from engine.text.labels.labels import Act, Ask
 from memql.errors import Refusal

@@ -24,7 +24,6 @@ from engine.database.read.edited_messages import sort_memories
 from engine.database.read.read_view import ReadView
 from engine.memory.context.calls.call import Call, list_own_calls, read_calls
 from engine.memory.context.calls.fields import Focus
-from engine.memory.context.calls.identifiers import find_identifiers
 from engine.memory.context.calls.lines import create_call_line, create_files_line, measure_line, quote_message
 from engine.memory.context.messages import find_terms
 from engine.memory.context.state_lines import StateLine, format_days, format_state
@@ -32,6 +31,7 @@ from engine.memory.context.tokens import BYTES_PER_TOKEN, measure_size
 from engine.model.documents import is_section, read_metadata
 from engine.model.state import ItemState
 from engine.model.time_zones import to_zone
+from engine.text.identifiers import find_identifiers
 from engine.text.noise_filter import Noise, detect_noise
 from engine.text.speaker_labels import label_speaker
 from engine.text.speakers import is_from_person

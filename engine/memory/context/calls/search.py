@@ -20,11 +20,11 @@ from engine.memory.context.call_scope import CallScope
 from engine.memory.context.calls.call import Call, read_calls
 from engine.memory.context.calls.fields import Focus
 from engine.memory.context.calls.gate import Evidence, Wording, passes_gate
-from engine.memory.context.calls.identifiers import find_identifiers
 from engine.memory.context.candidates import Candidate
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.messages import find_terms
 from engine.memory.context.request import Request
+from engine.text.identifiers import find_identifiers
 
 _HITS, _NAMING_CALLS, _IDENTIFIERS = 40, 50, 4
 _COMPARED_STREAMS, _MATCHED_STREAMS, _READ_STREAMS = 8, 4, 3

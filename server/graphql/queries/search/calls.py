@@ -7,9 +7,9 @@ from engine.database.read.lookup import find_visible_item
 from engine.database.read.read_view import ReadView
 from engine.memory.context.call_scope import CallScope
 from engine.memory.context.calls.call import list_own_calls
-from engine.memory.context.calls.identifiers import find_identifiers
 from engine.memory.context.calls.search import find_named_calls
 from engine.model.reference_resolution import ReferenceContext
+from engine.text.identifiers import find_identifiers
 from memql.catalog.kinds import CALL_KIND
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.connections.where import apply_filter

@@ -135,6 +135,7 @@ export const text = {
     AUTHOR: ["Author", "The question names who said it."],
     TIME: ["Time", "It was said at the time that the question names."],
     MENTIONED_TIME: ["Time in text", "It mentions the time that the question names."],
+    IDENTIFIER: ["Exact code", "It has a code of the question, such as BK-65480."],
     ANY_TIME: ["Names a time", "The question asks for a time, and it names one."],
     NAMES: ["Names", "It names people, places or things, so it tells more."],
     OWN: ["Your own", "It keeps its place among what others have shared."],
