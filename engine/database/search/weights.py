@@ -233,6 +233,7 @@ SELECTION_WEIGHTS = {
     "length": 1.2,  # Of the logarithm of its length beyond a usual one, since it takes more of the budget.
     "passage": -2.0,  # What a passage or a whole message gains against its single sentences,
     "passage, for an order": 3.0,  # and what it gains besides if the request is an order.
+    "whole message": 2.0,  # What it loses against its best passage.
     "thread": 1.0,  # A thread is left out if its best sentence scores so much less than the best of all.
     "same message": 0.7,  # Times the root of the sentences that the text has of the same message.
     "same conversation": 0.3,  # For a request about several things: other instances were told on other days.

@@ -186,6 +186,8 @@ class Quotations:
             own_scores = scores[lead.message]
             score = float(np.logaddexp.reduce([own_scores.get(each, -math.inf) for each in passage.sentences]))
             cost = weights["length"] * measure_length(passage.length) - bonus
+            if passage is not self._passages.find(lead):  # Most of its odds are those of that passage.
+                cost += weights["whole message"]
             yield Offer(score, cost, partial(self._add_passage, lead, passage), is_shortest=False)
 
     def _list_long_forms(self, matches: Iterable[Sentence]) -> Iterator[tuple[Sentence, Passage]]:
