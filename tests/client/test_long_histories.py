@@ -111,15 +111,3 @@ def test_guessed_lines_leave_most_of_the_room(ann, tokens):
     # An empty request asks for the rules.
     rules = ann.context("").text
     assert all(f"top of all {thing}" in rules for thing in things)
-
-
-def test_short_page_comes_whole(memql_db, ann):
-    sections = {
-        "Fees": "The Harbour card costs 12 euros a month.",
-        "Who may apply": "Applicants must be 21, and live in the county.",
-        "Abroad": "Two withdrawals a month are free in any currency.",
-    }
-    page = "\n\n".join(f"## {heading}\n\n{text}" for heading, text in sections.items())
-    memql_db.put_document("harbour", page, title="Harbour card", domain="organization")
-    text = ann.context("What does the Harbour card cost?").text
-    assert all(each in text for each in sections.values())

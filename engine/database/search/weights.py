@@ -127,10 +127,11 @@ SENTENCE_WEIGHTS = {
     "length": 0.5,  # Of the logarithm of its length beyond a usual one.
     "log or code": -1.7,
     # An order such as "Send Ida the corrected rule" needs the details of a passage, and not one answering sentence.
-    "bias, for an order": -1.0,
+    "bias, for an order": -2.0,
+    "message, for an order": 0.3,
     "words, for an order": -3.5,
     "behind in its message, for an order": 6.0,
-    "meaning of its passage, for an order": 3.0,
+    "meaning of its passage, for an order": 6.0,
     "words of its passage, for an order": 3.3,  # Their share in the request.
     "rare words of its passage, for an order": 1.5,  # Their summed weights, which a long request has more of.
     "phrases of its passage, for an order": 1.6,  # Likewise for pairs of words, as in a name or an identifier.
@@ -212,16 +213,15 @@ SELECTION_WEIGHTS = {
     "style": 0.2,  # Likewise for the style of an instruction. Few of all sentences have one, so it is low.
     "floor": -1.0,  # A sentence with a lower score is left out even if there is room, unless it is close.
     "share": 0.0005,  # So is any with less of all odds than this times its rank.
-    "share, for an order": 3.0,  # The logarithm of how much lower that is: an order may have several needs.
-    "clear order": 2.5,  # An order with a match of this score needs the memory, however it is worded.
+    "share, for an order": 5.0,  # The logarithm of how much lower that is: an order may have several needs.
+    "clear order": 2.0,  # An order with a match of this score needs the memory, however it is worded.
     "several": 1.5,  # How much lower both limits are if several things are asked for, and between people.
     "documents": -1.0,  # The log odds from which a request gets documents: a missed answer costs more than a line.
     "turns": 0.4,  # The weight of the turns before a request, in a search of documents,
     "same topic": 0.7,  # and what it gains or loses as the request does or doesn't continue them.
     "range": 5.5,  # A part of a document is left out if its log odds are so much less than those of the best.
     "whole section": 1.25,  # What a section gains against its single sentences, since it can be understood,
-    "whole document": 2.0,  # what a short document gains,
-    "room of a section": 6.0,  # and what either loses by its share of the budget. So a small one gets sentences.
+    "room of a section": 6.0,  # and what it loses by its share of the budget. So a small one gets sentences.
     "length in a section": 0.5,  # Of the logarithm of a sentence's length beyond a usual one.
     "second hop": 0.5,  # The log odds of a certain hop, against those of all sentences of documents together.
     "doubtful hop": 1.5,  # The exponent of its probability: a hop costs a heading and the bridge too.
@@ -230,7 +230,7 @@ SELECTION_WEIGHTS = {
     "reversal": 0.1,  # Likewise for a pinned line, if the later sentence tells of a change in its matter.
     "possible change": 0.03,  # From this on, the likeliest later one competes, with that share of the earlier's odds
     "missed change": 6.0,  # times this, since a needless line costs less than a missed change.
-    "length": 1.2,  # Of the logarithm of its length beyond a usual one, since it takes more of the budget.
+    "length": 1.1,  # Of the logarithm of its length beyond a usual one, since it takes more of the budget.
     "passage": -2.0,  # What a passage or a whole message gains against its single sentences,
     "passage, for an order": 3.0,  # and what it gains besides if the request is an order.
     "whole message": 2.0,  # What it loses against its best passage.

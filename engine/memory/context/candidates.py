@@ -40,7 +40,7 @@ _MIN_RELEVANCE = 0.2
 _CLEAR_SIGNAL = 0.4
 _QUESTIONS = tuple(ask for ask in Ask if ask not in (Ask.DRAFT, Ask.GENERAL))
 _OWN_LIFE = (Act.ABOUT, Act.EVENT, Act.CHANGE, Act.INSTRUCTION)
-_REWEIGHED_FOR_ORDERS = ("bias", "words", "behind in its message")
+_REWEIGHED_FOR_ORDERS = ("bias", "message", "words", "behind in its message")
 """An order needs a whole passage, so it matters less which of its sentences resembles the order."""
 
 type _Values = NDArray[np.float64]
@@ -118,7 +118,7 @@ def _score_messages(
         **_read_signals(sentences, request, needs),
     }
     order = 0 if hits.is_between_people else 1 - math.sqrt(request.labels.find_max(_QUESTIONS))
-    order_signals = {name: signals[name] for name in _REWEIGHED_FOR_ORDERS}
+    order_signals = {name: signals[name] for name in signals if name in _REWEIGHED_FOR_ORDERS}
     order_signals |= read_passage_signals(corpus, Passages(), sentences)
     signals |= {f"{name}, for an order": order * values for name, values in order_signals.items()}
 

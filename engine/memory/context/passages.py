@@ -15,7 +15,7 @@ from numpy.typing import NDArray
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.messages import Message, Sentence, find_phrases
 
-_PASSAGE_CHARACTERS = 800
+_PASSAGE_CHARACTERS = 1_100
 _USUAL_CHARACTERS = 100
 _FULL_WEIGHT = 30
 """The summed weights of words that count as 1: about five that are rare among thousands of messages."""

@@ -15,7 +15,7 @@ from engine.memory.context.passages import Passages
 from engine.memory.context.pinned_lines import PinnedLine
 from engine.memory.context.request import Request
 from engine.memory.context.statements.instructions import read_styles
-from engine.text.labels.labels import Act
+from engine.text.labels.labels import Act, Ask
 
 _RETOLD_TERMS = 6
 """Two short sentences may differ only in their allergen, so they never count as the same."""
@@ -32,7 +32,8 @@ class Priority(Enum):
     GUESSED = auto()
     """Other lines that make sense in any prompt."""
     DOUBTFUL = auto()
-    """A sentence from the middle of another matter. A context has all of these, if they are few, or none."""
+    """A sentence from the middle of another matter, or one that may not be about health at all. A context has all of
+    these, if they are few, or none."""
 
 
 def rank_lines(
@@ -68,8 +69,11 @@ def _find_priority(line: PinnedLine, before: Sequence[PinnedLine], request: Requ
     # A diet matters for "What should I cook?", which has none of its words.
     shares_subject = sentence.labels.shares_subject(request.labels)
     if not _stands_alone(line):
-        return Priority.GUESSED if shares_subject else Priority.DOUBTFUL
-    return Priority.APPLICABLE if shares_subject or line.condition.vital >= MAY_BE_VITAL else Priority.GUESSED
+        # An order about its matter gets it as a match.
+        return Priority.GUESSED if shares_subject and Ask.ADVICE in request.labels else Priority.DOUBTFUL
+    if shares_subject or line.condition.vital >= MAY_BE_VITAL:
+        return Priority.APPLICABLE
+    return Priority.GUESSED if line.fact or line.is_instruction or _is_sure_health(sentence) else Priority.DOUBTFUL
 
 
 def _is_vital(line: PinnedLine, before: Sequence[PinnedLine]) -> bool:
@@ -89,4 +93,8 @@ def _stands_alone(line: PinnedLine) -> bool:
     passage = Passages().find(sentence)
     if line.fact or len(passage.sentences) == 1 or passage.length <= _MAX_PLAIN_CHARACTERS:
         return True
-    return bool(read_styles(sentence)) if line.is_instruction else sentence.annotation[Act.HEALTH] >= _SURE_HEALTH
+    return bool(read_styles(sentence)) if line.is_instruction else _is_sure_health(sentence)
+
+
+def _is_sure_health(sentence: Sentence) -> bool:
+    return sentence.annotation[Act.HEALTH] >= _SURE_HEALTH

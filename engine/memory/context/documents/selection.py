@@ -1,4 +1,4 @@
-"""Offer the likeliest parts of documents to the packer: sentences, sections, and short documents."""
+"""Offer the likeliest parts of documents to the packer: single sentences, and whole sections."""
 
 import math
 from collections import defaultdict
@@ -13,7 +13,6 @@ from engine.memory.context.documents.sentences import (
     find_answer_start,
     find_wrapped,
     repeats_other_document,
-    select_content,
 )
 from engine.memory.context.documents.spread import spread_scores
 from engine.memory.context.draft import MATCH, Cause, Draft, Reason
@@ -25,14 +24,10 @@ from engine.memory.context.request import USUAL_TOKENS, Request
 from engine.memory.context.selection import Selection
 from engine.memory.context.surroundings import find_needed
 from engine.memory.context.tokens import measure_size
-from engine.model.documents import is_section, read_body
-
-_MAX_DOCUMENT_SHARE, _MAX_DOCUMENT_SECTIONS = 0.25, 20
-"""The part of the budget, and the number of sections, up to which a document is offered whole."""
 
 
 class _Part(NamedTuple):
-    """One sentence, or all of a section or a document."""
+    """One sentence, or all of a section."""
 
     priority: float
     sentences: Sequence[Sentence]
@@ -55,19 +50,17 @@ class SectionSelection:
             relevant = {sentence.message for sentence in self._matches}
             scores = {sentence: score for sentence, score in scores.items() if sentence.message in relevant}
 
-        parts = sorted(_list_parts(corpus, scores, draft.budget), key=lambda part: -part.priority)
-        if request.min_relevance is not None:
-            parts = [part for part in parts if all(each in scores for each in part.sentences)]
+        parts = sorted(_list_parts(scores, draft.budget), key=lambda part: -part.priority)
         floor = self._find_floor(parts[0].priority) if parts else 0
         self._parts = [part for part in parts if part.priority >= floor]
 
-        likely = {sentence.message for part in self._parts for sentence in part.sentences}
+        likely = {part.sentences[0].message for part in self._parts}
         unlikely = {each.sentence.message for each in candidates} - likely
         selection.omissions |= dict.fromkeys(unlikely, Omission.IRRELEVANT)
 
     def add_parts(self) -> None:
         """Add the parts that fit into the draft's limit, the likeliest first."""
-        self._draft.prepare(list({sentence.message for part in self._parts for sentence in part.sentences}))
+        self._draft.prepare(list({part.sentences[0].message for part in self._parts}))
         packer = Packer(self._corpus, self._draft, fills_gaps=self._request.min_relevance is not None)
         packer.propose(
             Offer(priority, 0, partial(self._add_part, sentences), is_shortest=len(sentences) == 1)
@@ -116,43 +109,19 @@ class SectionSelection:
         return MATCH
 
 
-def _list_parts(corpus: Corpus, scores: Mapping[Sentence, float], budget: int) -> Iterator[_Part]:
-    """Yield each sentence, each section of several, and each short document of several sections."""
-    priorities: dict[Sentence, float] = {}
-    sections: defaultdict[Message, list[Sentence]] = defaultdict(list)
+def _list_parts(scores: Mapping[Sentence, float], budget: int) -> Iterator[_Part]:
+    """Yield each sentence, and each section of several. A section has the mean odds of its characters."""
+    sections: defaultdict[Message, list[_Part]] = defaultdict(list)
     for sentence, score in scores.items():
         cost = SELECTION_WEIGHTS["length in a section"] * measure_length(len(sentence.visible_text))
-        priorities[sentence] = score - cost
-        sections[sentence.message].append(sentence)
-        yield _Part(score - cost, [sentence])
+        part = _Part(score - cost, [sentence])
+        sections[sentence.message].append(part)
+        yield part
 
-    def join(sentences: Sequence[Sentence], bonus: float) -> _Part:
-        """Several sentences have the mean odds of their characters."""
-        odds = sum(math.exp(priorities.get(each, -math.inf)) * len(each.text) for each in sentences)
-        length = sum(len(each.text) for each in sentences)
-        room = sum(measure_size(each.visible_text) for each in sentences) / budget
-        return _Part(math.log(odds / length) + bonus - SELECTION_WEIGHTS["room of a section"] * room, sentences)
-
-    for sentences in sections.values():
-        if len(sentences) > 1:
-            yield join(sentences, SELECTION_WEIGHTS["whole section"])
-
-    for stream in dict.fromkeys(section.item.stream for section in sections):
-        sentences = _read_short_document(corpus, stream, int(_MAX_DOCUMENT_SHARE * budget))
-        if any(each in priorities for each in sentences):
-            yield join(sentences, SELECTION_WEIGHTS["whole document"])
-
-
-def _read_short_document(corpus: Corpus, stream: int, max_characters: int) -> list[Sentence]:
-    """Return the sentences of a document that a context may quote; none if it is longer, or has only one section."""
-    view = corpus.view
-    versions = corpus.select(view.scope.visible_in_stream(stream, "Memory"))
-    if not 1 < len(versions) <= _MAX_DOCUMENT_SECTIONS:
-        return []
-
-    items = view.items(versions)
-    if not all(map(is_section, items)) or sum(len(read_body(item)) for item in items) > max_characters:
-        return []
-
-    sections = sorted(corpus.messages.read(versions.tolist()), key=lambda section: section.order)
-    return [sentence for section in sections for sentence in select_content(section)]
+    for parts in (each for each in sections.values() if len(each) > 1):
+        sentences = [part.sentences[0] for part in parts]
+        odds = sum(math.exp(part.priority) * len(part.sentences[0].text) for part in parts)
+        length = sum(len(sentence.text) for sentence in sentences)
+        room = sum(measure_size(sentence.visible_text) for sentence in sentences) / budget
+        bonus = SELECTION_WEIGHTS["whole section"] - SELECTION_WEIGHTS["room of a section"] * room
+        yield _Part(math.log(odds / length) + bonus, sentences)
