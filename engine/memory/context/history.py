@@ -21,6 +21,7 @@ from engine.text.labels.classifier import load_word_classifier
 from engine.text.labels.labels import COLUMNS, SUBJECT_COLUMNS, Act, Label, Labels, Probabilities, Subject
 
 NEWEST_MEMORIES, _NEWEST_SENTENCES = 2_000, 4_000
+_NEWEST_STEP = 400
 _OLDER_MEMORIES = 150
 """Older memories that each store returns for a label."""
 _LABEL_WORDS = 40
@@ -51,13 +52,14 @@ class Histories:
 
     def _select_newest(self, owner: str, dense_ids: Numbers) -> Numbers:
         """Return the last of these ascending versions: fewer of them if they are long."""
-        newest = dense_ids[-NEWEST_MEMORIES:]
-        sentences = read_table(self._corpus, owner, self._corpus.select(newest)).rows["dense"]
-        if len(sentences) <= _NEWEST_SENTENCES:
-            return newest
-
-        sentences = np.sort(sentences[np.isin(sentences, newest)])
-        return newest[newest >= sentences[-_NEWEST_SENTENCES]] if len(sentences) > _NEWEST_SENTENCES else newest
+        # After an upgrade, their sentences must be analysed again, so no more are read than needed.
+        for count in (*range(_NEWEST_STEP, min(len(dense_ids), NEWEST_MEMORIES), _NEWEST_STEP), NEWEST_MEMORIES):
+            newest = dense_ids[-count:]
+            sentences = read_table(self._corpus, owner, self._corpus.select(newest)).rows["dense"]
+            sentences = sentences[np.isin(sentences, newest)]
+            if len(sentences) > _NEWEST_SENTENCES:
+                return newest[newest >= np.sort(sentences)[-_NEWEST_SENTENCES]]
+        return newest
 
     def _search(self, label: Label, mask: Mask) -> Iterator[Numbers]:
         """Yield the memories that are likeliest to have a label. The classifier is linear, so its weights are a
