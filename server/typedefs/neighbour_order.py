@@ -31,8 +31,8 @@ def build_order(types: TypeDefinitions, field: RelationField) -> NeighbourOrder 
     """Return the order that a field of a valid file names, or else that by weight; None if the weight is hidden."""
     if field.order:
         owner, key = _find_candidates(types, field)[field.order.key]
-        source = "neighbour" if isinstance(owner, NodeType) else "relation"
-        return NeighbourOrder(source, key.property, field.order.is_descending)
+        is_of_node = isinstance(owner, NodeType)
+        return NeighbourOrder("neighbour" if is_of_node else "relation", key.property, field.order.is_descending)
 
     own_type = types.find_properties(field)
     if own_type is None:

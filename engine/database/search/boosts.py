@@ -98,7 +98,7 @@ class QuestionBoosts:
         matches = np.zeros(len(texts))
         for identifier in self._identifiers:
             has_it = np.array([has_identifier(text[:_MAX_SEARCHED_LENGTH], identifier) for text in texts], np.bool_)
-            matches = np.maximum(matches, has_it / math.sqrt(max(has_it.sum(), 1)))
+            matches = np.maximum(matches, has_it / math.sqrt(max(int(has_it.sum()), 1)))
         return matches
 
     def _match_moments(self, dense_ids: DenseIds) -> list[float]:

@@ -58,7 +58,8 @@ class Histories:
             sentences = read_table(self._corpus, owner, self._corpus.select(newest)).rows["dense"]
             sentences = sentences[np.isin(sentences, newest)]
             if len(sentences) > _NEWEST_SENTENCES:
-                return newest[newest >= np.sort(sentences)[-_NEWEST_SENTENCES]]
+                first = int(np.sort(sentences)[-_NEWEST_SENTENCES])
+                return newest[newest >= first]
         return newest
 
     def _search(self, label: Label, mask: Mask) -> Iterator[Numbers]:

@@ -74,7 +74,7 @@ class Scope:
     def have_hidden_owners(self, versions: Numbers) -> Mask:
         """Return which versions have an owner that the principal may not know. An item doesn't have the role of its
         owner, so that of an employee is hidden like that of another user."""
-        is_hidden = self.are_by_others(versions) if self.hides_authors else np.zeros(len(versions), np.bool_)
+        is_hidden: Mask = self.are_by_others(versions) if self.hides_authors else np.zeros(len(versions), np.bool_)
         if not self.hides_owners:
             return is_hidden
 
