@@ -93,6 +93,7 @@ async def forget_all(connection: AsyncConnection, where: Filter) -> None:
 
 
 async def _forget_each(connection: AsyncConnection, ids: list[str], reason: str) -> None:
+    """A filter names all that goes, so replies that it doesn't match stay."""
     for start in range(0, len(ids), _FORGOTTEN_AT_ONCE):
         part = ids[start : start + _FORGOTTEN_AT_ONCE]
-        await write_all(connection, [{"forgetItem": {"id": id_, "reason": reason}} for id_ in part])
+        await write_all(connection, [{"forgetItem": {"id": id_, "reason": reason, "echoes": False}} for id_ in part])
