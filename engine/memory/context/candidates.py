@@ -38,6 +38,7 @@ _MAX_SPOKEN_CHARACTERS = 4_000
 _MIN_RELEVANCE = 0.2
 """Twice that of a hit."""
 _CLEAR_SIGNAL = 0.4
+_POLITE_ORDER = 0.5
 _QUESTIONS = tuple(ask for ask in Ask if ask not in (Ask.DRAFT, Ask.GENERAL))
 _OWN_LIFE = (Act.ABOUT, Act.EVENT, Act.CHANGE, Act.INSTRUCTION)
 _REWEIGHED_FOR_ORDERS = ("bias", "message", "words", "behind in its message")
@@ -117,7 +118,7 @@ def _score_messages(
         "own life, for an open request": openness * np.array([_measure_own_life(each) for each in sentences]),
         **_read_signals(sentences, request, needs),
     }
-    order = 0 if hits.is_between_people else 1 - math.sqrt(request.labels.find_max(_QUESTIONS))
+    order = 0 if hits.is_between_people else _measure_order(request)
     order_signals = {name: signals[name] for name in signals if name in _REWEIGHED_FOR_ORDERS}
     order_signals |= read_passage_signals(corpus, Passages(), sentences)
     signals |= {f"{name}, for an order": order * values for name, values in order_signals.items()}
@@ -244,6 +245,12 @@ class Hits:
         """Return that of each sentence or its message, whichever is more. The search gives fillers none at all."""
         relevances = self._relevances[rows]
         return np.where(rows < 0, cosines, np.where(relevances == 0, 0, np.maximum(cosines, relevances)))
+
+
+def _measure_order(request: Request) -> float:
+    """Return how certain it is that the request gives the agent work. A question may be a polite order."""
+    order = 1 - math.sqrt(request.labels.find_max(_QUESTIONS))
+    return order * _POLITE_ORDER if request.text.rstrip().endswith("?") else order
 
 
 def _read_needs(request: Request) -> dict[Ask, float]:

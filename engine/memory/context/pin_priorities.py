@@ -14,7 +14,7 @@ from engine.memory.context.messages import Sentence
 from engine.memory.context.passages import Passages
 from engine.memory.context.pinned_lines import PinnedLine
 from engine.memory.context.request import Request
-from engine.memory.context.statements.instructions import read_styles
+from engine.memory.context.statements.instructions import is_plain_style, read_styles
 from engine.text.labels.labels import Act, Ask
 
 _RETOLD_TERMS = 6
@@ -26,7 +26,8 @@ _SURE_HEALTH = 0.97
 
 class Priority(Enum):
     REQUIRED = auto()
-    """What a person has pinned, a program's instructions, the user's name, and stated allergies and medicines."""
+    """What a person has pinned, a program's instructions, the style of all answers, the user's name, and stated
+    allergies and medicines."""
     APPLICABLE = auto()
     """What may be an allergy or a medicine, and what has the request's subject."""
     GUESSED = auto()
@@ -59,7 +60,7 @@ def rank_lines(
 def _find_priority(line: PinnedLine, before: Sequence[PinnedLine], request: Request) -> Priority:
     sentence = line.sentences[0]
     is_about_user = request.is_overview or request.asks_about_user
-    is_wanted_rule = line.is_instruction and (is_about_user or sentence.message.is_note)
+    is_wanted_rule = line.is_instruction and (is_about_user or sentence.message.is_note or is_plain_style(sentence))
     is_name = line.item.properties.get("predicate") == "named"
     if line.is_chosen or is_wanted_rule or is_name or _is_vital(line, before):
         return Priority.REQUIRED

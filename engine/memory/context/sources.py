@@ -144,6 +144,12 @@ class Sources:
     def add_applicable_pins(self) -> None:
         self._add_pins(Priority.APPLICABLE)
 
+    def add_health_facts(self) -> None:
+        """What others want in every context must not take the room of the user's health."""
+        if self._shared_pins or self.documents or (self._nodes and self._nodes.has_always):
+            for line in (each for each in self._priorities if each.fact and each.condition.vital):
+                self.selection.add_pinned(line, self.draft.limit)
+
     def add_guessed_pins(self) -> None:
         draft = self.draft
         draft.limit = min(draft.limit, draft.size + int(_GUESSED_SHARE * draft.budget))
@@ -330,6 +336,7 @@ SOURCES = (
     Source(Sources.add_sums_and_tasks, 0.8),  # The request may have been misread, or a task may have been missed.
     Source(Sources.add_required_pins, 1),
     Source(Sources.add_applicable_pins, 0.33),
+    Source(Sources.add_health_facts, 1),
     Source(Sources.add_shared_pins, 1),
     Source(Sources.add_always_nodes, 1),
     Source(Sources.reserve_always_documents, 1),  # Until they are added, the budget is less by their room.

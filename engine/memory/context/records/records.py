@@ -58,6 +58,7 @@ class Records:
         always, others = find_always_shown(lookup, self._requested) if request.wants_always else ([], self._requested)
         self.lists = [*always, *others]
         self._always = self._create_listing(always)
+        self.has_always = bool(always)
         self._pending = [self._create_listing([records]) if records.own else records for records in others]
 
     def list_always_omissions(self) -> Iterator[AlwaysOmission]:
