@@ -127,7 +127,7 @@ SENTENCE_WEIGHTS = {
     "length": 0.5,  # Of the logarithm of its length beyond a usual one.
     "log or code": -1.7,
     # An order such as "Send Ida the corrected rule" needs the details of a passage, and not one answering sentence.
-    "bias, for an order": -2.0,
+    "bias, for an order": -3.0,
     "message, for an order": 0.3,
     "words, for an order": -3.5,
     "behind in its message, for an order": 6.0,
