@@ -231,9 +231,9 @@ def test_private_proposal_for_the_organization_is_accepted_once(memql_db, users)
     (id_,) = mutate(memql_db, "propose", f'text: "Add it", command: "Remember", input: {change}', key=key)["ids"]
     first, again = (mutate(memql_db, "acceptProposal", f'id: "{id_}", idempotencyKey: "k"') for _ in range(2))
     assert again == {**first, "repeated": True}
-    assert [tuple(row.values()) for row in users[0].query("MATCH (m:Memory) RETURN m.id, m.owner")] == [
-        (first["ids"][1], BEN)
-    ]
+    for reader, owner in ((users[0], ""), (memql_db.user(BEN), BEN)):
+        rows = reader.query("MATCH (m:Memory) RETURN m.id, m.owner")
+        assert [tuple(row.values()) for row in rows] == [(first["ids"][1], owner)]
     assert mutate(memql_db, "acceptProposal", f'id: "{id_}", idempotencyKey: "l"')["problems"][0]["code"] == "DECIDED"
     # Without its decision, the proposal is as after a failure between the two steps.
     mutate(memql_db, "undo", f"position: {first['position']}", partition=1)

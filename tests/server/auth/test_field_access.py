@@ -427,9 +427,11 @@ async def test_visibility_depends_on_owner_and_domain(clients: tuple[TenantClien
         items = (await clients[0].execute(caller, document))["data"]["items"]["nodes"]
         visible[caller] = {(item["owner"], item["domain"]) for item in items if not item["sharedBy"]}
     shared = {("bob", "ORGANIZATION")}
-    assert visible["alice"] == shared | {("alice", "USER"), ("team", "AGENT")}
+    private_to_alice = {("alice", "USER"), ("team", "AGENT")}
+    # Only the staff and Bob learn that the shared note is his. His shared conversation shows its owner to all.
+    assert visible["alice"] == shared | private_to_alice | {("", "ORGANIZATION")}
     assert visible["bob"] == shared | {("bob", "USER"), ("bob", "AGENT")}
-    assert visible["admin"] == visible["alice"] | visible["bob"]
+    assert visible["admin"] == private_to_alice | visible["bob"]
 
 
 @uses_shared_tenants

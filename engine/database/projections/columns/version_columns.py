@@ -297,8 +297,10 @@ class Columns:
         changed_since = np.flatnonzero(columns["newest_version"] >= count)
         columns["newest_version"][changed_since] = self.newest_versions(changed_since, position)
         for item in items:
+            # A changed item lacks an owner that its writer may not know, and keeps the stored one.
+            owner = result.codes[item.owner] if item.owner else columns["owner"][item.dense]
             row = {name: getattr(item, name) for name in _COLUMN_TYPES if name != "author"} | {
-                "kind": result.codes[item.kind], "owner": result.codes[item.owner],
+                "kind": result.codes[item.kind], "owner": owner,
                 "domain": DOMAINS.index(item.domain), "author": result.codes.get(author_of(item) or "", 0),
             }  # fmt: skip
             if item.dense >= count:
