@@ -115,8 +115,9 @@ def _without_former_holders(items: Sequence[ItemState], key: str) -> list[ItemSt
     """Return the items without those whose external key has passed to another one of them."""
     if len(items) < 2:
         return list(items)
+    # Items whose owners are hidden may have different ones, so none takes the key of another.
     holders = {
-        scoped_key(item) if item.properties.get("external_key") == key else item.root: item
+        scoped_key(item) if item.owner and item.properties.get("external_key") == key else item.root: item
         for item in sorted(items, key=holder_rank)
     }
     return sorted(holders.values(), key=lambda item: item.root)
@@ -148,6 +149,6 @@ def _name_rank(item: ItemState, name: str, is_exact: bool) -> int | None:
 
 
 def _choice_hint(fields: str, items: Sequence[ItemState]) -> str:
-    choices = [f"{item.id} ({item.kind} of {item.owner}, {item.domain})" for item in items[:MAX_CHOICES]]
+    choices = [f"{it.id} ({it.kind} of {it.owner or 'somebody else'}, {it.domain})" for it in items[:MAX_CHOICES]]
     more = f" and {len(items) - MAX_CHOICES} more" if len(items) > MAX_CHOICES else ""
     return f"add {fields}, or use one of these ids: {', '.join(choices)}{more}"

@@ -242,6 +242,9 @@ def test_reads_refer_to_the_same_items(world: World) -> None:
     for caller, kind, key, qualifier in product(CALLERS, CREATE, PLACES, QUALIFIERS):
         reference = ItemReference(key=key, **qualifier)
         expected = world.expected_outcome(caller, kind, key, qualifier, is_change=False)
+        # A guess at the owner of another's shared item must not be confirmed. Conversations show theirs.
+        if kind != "Stream" and "owner" in qualifier and not caller.can_see(qualifier["owner"], "user"):
+            expected = "absent"
         assert world.tenant.read_sync(read, caller) == expected, (caller.id, kind, reference)
 
 
