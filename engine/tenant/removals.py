@@ -102,7 +102,8 @@ def _find_echoes(
 
 def _list_erased(view: ReadView, command: EraseItem) -> list[ItemState]:
     """Return the items that a command selects, with the messages of those that are conversations."""
-    columns, count = view.scope.columns, view.scope.count
+    columns = view.scope.columns
+    count = view.scope.count
     if command.author:
         roots = []
         versions = columns.find_versions("author", command.author, count)
