@@ -206,10 +206,29 @@ LATER_WEIGHTS = {
 }
 """The score of a later sentence for an earlier one: its log odds of changing that."""
 
+SOURCE_SCORES = {
+    "list": 4.0,  # Or a sum, if the request asks for it.
+    "required": 3.0,  # What scores more goes before half of the pins, and before what has `always`.
+    "noted task": 2.0,
+    "whole profile": 2.0,  # For a request about the user.
+    "thread": 2.0,
+    "goals": 1.5,
+    "noted fact": 1.5,  # Of a language model.
+    "records": 1.0,
+    "calls": 1.0,
+    "fact": 0.5,  # A line of the profile that says as much as its sentence.
+    "mention": 0.5,  # A sentence with the node that it names.
+    "start of a session": 0.0,
+    "vast thread": -1.0,  # The request's own matches tell which of its parts are needed.
+}
+"""The scores of what a request gets by its wording or by a name. They are on the scale of the packer, where a sentence
+that is surely needed has 0. A list is worth many sentences."""
+
 SELECTION_WEIGHTS = {
+    "crowding": 6.0,  # What the offers of a source lose if it has taken the whole budget.
     "standing health": 0.6,  # The probability from which a sentence is in every context.
     "standing instruction": 0.55,
-    "clear match": 0.0,  # Matches with this score go before tastes, and before a language model's facts.
+    "clear match": 0.0,  # Matches with this score go before tastes.
     "style": 0.2,  # Likewise for the style of an instruction. Few of all sentences have one, so it is low.
     "floor": -1.0,  # A sentence with a lower score is left out even if there is room, unless it is close.
     "share": 0.0005,  # So is any with less of all odds than this times its rank.

@@ -1,20 +1,17 @@
 """Write the context for a request: the user's own words, found and dated, for the agent's model to judge.
 
 hits of the search
-  → candidates         sentences with their scores                     history, candidates, passages
-  → need               how many of them the request may get            memory_need
-  → documents          sections that are always wanted, or needed      documents/
-  → pinned lines       what every prompt gets, and what is a guess     pinned_lines, pin_priorities, statements/
-  → state              lists, sums and threads from tracked items      state/
-  → nodes              the typed nodes that the request is about       records/
-  → calls              what the agent did with its tools               calls/
-  → noted items        the facts and plans of a language model         noted_items
-  → portrait           work, home, household and present tastes        portrait, session_start
-  → sources            all of these in one table, with their shares    sources
-  → offers             sentences, passages and whole texts             quotations, omissions, documents/selection
-  → packer             those that gain most for each token             packer
-  → units              what they need, and what was said later         selection, surroundings, later_statements
-  → text               numbered lines under their days                 draft, text, relative_dates
+  → candidates   sentences and sections with their scores            candidates, passages, documents/
+  → required     what every prompt gets, and what is a guess         required, pinned_lines, pin_priorities
+  → offers       from each source, in short and long forms           sources
+                   matches, as sentences, passages or messages       quotations, memory_need, omissions
+                   sentences, sections or pages of documents         documents/selection
+                   lists, sums and threads from tracked items        state/
+                   typed nodes, and calls of tools                   records/, calls/
+                   the profile, and a language model's facts         portrait, noted_items, session_start
+  → packer       those that gain most for each token                 packer
+  → units        what they need, and what was said later             selection, surroundings, later_statements
+  → text         numbered lines under their days                     draft, text, relative_dates
 """
 
 from collections.abc import Mapping, Sequence
@@ -31,7 +28,7 @@ from engine.memory.context.draft import MATCH, Cause, Reason
 from engine.memory.context.messages import name_labels
 from engine.memory.context.omissions import Omission
 from engine.memory.context.request import Request
-from engine.memory.context.sources import Sources, fill_budget
+from engine.memory.context.sources import Sources
 from engine.memory.context.state_lines import StateLine
 from engine.memory.context.text import NOT_THE_USERS
 from engine.memory.context.tokens import BYTES_PER_TOKEN, measure_size
@@ -98,8 +95,8 @@ def write_context(
     remarks = remarks if 2 * measure_size(remarks) <= max_bytes else ""
     budget = max_bytes - measure_size(remarks)
     sources = Sources(corpus, request, ranking, sections, profile, budget, is_own_profile=is_own_profile)
-    fill_budget(sources)
-    return _describe(sources, remarks, sections.rejected)
+    always_omissions = sources.fill_budget()
+    return _describe(sources, remarks, sections.rejected, always_omissions)
 
 
 def number_state_lines(lines: Sequence[StateLine]) -> list[Line]:
@@ -117,7 +114,9 @@ def _find_cause(line: StateLine) -> Cause:
     return Cause(Reason.NEEDED, line.origin) if line.origin else MATCH
 
 
-def _describe(sources: Sources, remarks: str, rejected: Sequence[int]) -> WrittenContext:
+def _describe(
+    sources: Sources, remarks: str, rejected: Sequence[int], always_omissions: Sequence[AlwaysOmission]
+) -> WrittenContext:
     draft, selection, candidates = sources.draft, sources.selection, sources.candidates
     profile_lines = [
         Line(
@@ -155,12 +154,12 @@ def _describe(sources: Sources, remarks: str, rejected: Sequence[int]) -> Writte
         for message in (each.sentence.message for each in candidates)
         if message not in draft.entries and message not in draft.restated
     }
-    omissions |= {copy.dense: Omission.REPEATED for copies in sources.copies.values() for copy in copies}
+    omissions |= {copy.dense: Omission.REPEATED for copies in sources.corpus.copies.values() for copy in copies}
     omissions |= dict.fromkeys(rejected, Omission.IRRELEVANT)
     omissions |= dict.fromkeys(sources.documents.list_unquoted() if sources.documents else (), Omission.NO_SPACE)
     text = (draft.text + remarks).lstrip("\n")
     quotes_match = any(each.is_relevant and each.is_close and each.sentence in draft.sentences for each in candidates)
     return WrittenContext(
         text, draft.profile, draft.profile_text, profile_lines, draft.state_text, state_lines, lines, noted_items,
-        omissions, quotes_match, sources.list_always_omissions(), sources.lacks_nodes, sources,
+        omissions, quotes_match, always_omissions, sources.lacks_nodes, sources,
     )  # fmt: skip

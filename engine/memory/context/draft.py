@@ -91,6 +91,8 @@ class Draft:
         self.state: list[StateLine] = []
         self.covered: set[int] = set()
         """The roots of the items whose sentences add nothing to the computed lines."""
+        self.is_answered = False
+        """Whether a list, a sum or a thread answers the request."""
         self.outdated: set[Sentence] = set()
         """Those on whose matter a later one in the text has the last word."""
         self.dated = dated

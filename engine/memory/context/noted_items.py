@@ -6,17 +6,21 @@ A note has the fact's text, and in English what it matters for, so a request nee
 import math
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from functools import partial
 from itertools import islice
 
 import numpy as np
 
-from engine.database.search.weights import FACT_WEIGHTS
+from engine.database.search.weights import FACT_WEIGHTS, SOURCE_SCORES
 from engine.memory.context.changes import Changes
 from engine.memory.context.corpus import Corpus
+from engine.memory.context.draft import Draft
 from engine.memory.context.messages import find_terms
 from engine.memory.context.model_notes import locate_note, may_have_readings, search_notes, select_notes
+from engine.memory.context.packer import Offer
 from engine.memory.context.profile_facts import ProfileStatement, describe_line
 from engine.memory.context.request import Request
+from engine.memory.context.selection import Selection
 from engine.memory.profiles.profile import read_lines
 from engine.memory.profiles.sections import read_model_labels
 from engine.memory.reads.profile_items import read_pin
@@ -28,6 +32,7 @@ from engine.text.languages.detection import find_language
 from engine.text.time_expressions import DAY, find_time_expressions
 
 _NOTES_PER_SEARCH, _TOKENS_PER_FACT, _MIN_FACTS = 48, 100, 8
+_LEADING_FACTS = 3
 _READ_CHARACTERS = 300
 """The end of a request, which is read for its days and language."""
 
@@ -38,6 +43,15 @@ class NotedItems:
 
     facts: Sequence[ProfileStatement] = ()
     tasks: Sequence[int] = ()
+
+    def offer_facts(self, selection: Selection, draft: Draft, count: int | None) -> Iterator[Offer]:
+        """Offer the first `count` facts, or all. Beside a list or a sum, only the leading ones are added."""
+
+        def add(rank: int, fact: ProfileStatement) -> bool:
+            return (draft.is_answered and rank >= _LEADING_FACTS) or selection.add_statement(fact)
+
+        for rank, fact in enumerate(self.facts[:count]):
+            yield Offer(SOURCE_SCORES["noted fact"], partial(add, rank, fact))
 
 
 def find_noted_items(corpus: Corpus, request: Request, now: int) -> NotedItems:

@@ -1,18 +1,18 @@
-"""Add to a context who the user is and what they like now, if the request depends on that."""
+"""Offer who the user is and what they like now, if the request depends on that."""
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from functools import cached_property, partial
 
 import numpy as np
 
 from engine.database.read.tracked_items import read_tags
-from engine.database.search.weights import SELECTION_WEIGHTS
+from engine.database.search.weights import SELECTION_WEIGHTS, SOURCE_SCORES
 from engine.memory.context.candidates import Candidate
 from engine.memory.context.draft import Draft
 from engine.memory.context.history import History
 from engine.memory.context.messages import Sentence, find_terms
-from engine.memory.context.packer import Offer
+from engine.memory.context.packer import LEFTOVER, Offer
 from engine.memory.context.pinned_lines import quote_statement
 from engine.memory.context.profile_facts import ProfileStatement
 from engine.memory.context.quoted_profile import select_describing
@@ -47,12 +47,28 @@ class Portrait:
         asks_for_advice = is_personal and Ask.ADVICE in request.labels and not request.is_overview
         self._subjects = request.labels.select(SUBJECTS) if asks_for_advice else {}
 
-    def add_circumstances(self, selection: Selection) -> None:
+    def offer_profile(
+        self, selection: Selection, draft: Draft, facts: Sequence[ProfileStatement], *, is_whole: bool
+    ) -> Iterator[Offer]:
+        """Offer the user's circumstances, and these lines of a profile. `is_whole`: the request asks for all."""
         counts = Counter[str]()
         for each in self._own.read([Act.ABOUT], _is_circumstance) if self._is_whole else ():
             counts[each.topic] += 1
             if each.topic in CIRCUMSTANCES and counts[each.topic] <= _TOPIC_STATEMENTS:
-                selection.add_sentence(self._quote(each))
+                yield Offer(SOURCE_SCORES["whole profile"], partial(selection.add_sentence, self._quote(each)))
+
+        def add_unless_quoted(fact: ProfileStatement) -> bool:
+            return fact.sentence in draft.sentences or selection.add_statement(fact)
+
+        for fact in facts:
+            # A fact that says less than its sentence waits, since that may come as a match.
+            if is_whole or fact.sentence.terms <= fact.terms:
+                score = SOURCE_SCORES["whole profile" if is_whole else "fact"]
+                yield Offer(score, partial(selection.add_statement, fact))
+            else:
+                yield Offer(LEFTOVER, partial(add_unless_quoted, fact))
+
+        yield Offer(LEFTOVER, partial(self._add_praise, selection))
 
     def select_facts(self, facts: Sequence[ProfileStatement], draft: Draft) -> list[ProfileStatement]:
         """Return those lines of the user's own profile that belong into the context."""
@@ -76,9 +92,9 @@ class Portrait:
         """Offer the last word on each taste that matters. Only clear matches go first."""
         sentences = map(self._quote, self.wanted_tastes)
         score = SELECTION_WEIGHTS["clear match"]
-        return [Offer(score, 0, partial(selection.add_last_word, each), is_shortest=False) for each in sentences]
+        return [Offer(score, partial(selection.add_last_word, each)) for each in sentences]
 
-    def add_praise(self, selection: Selection) -> None:
+    def _add_praise(self, selection: Selection) -> None:
         """Add what may tell a taste in passing, if the request is for advice and few tastes are clear."""
         if self._subjects and len(clear := self._requested_tastes) < _ENOUGH_TASTES:
             praise = self._find_praise()

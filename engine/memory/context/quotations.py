@@ -16,10 +16,11 @@ from engine.memory.context.draft import MATCH, Cause, Draft, Reason, Unit
 from engine.memory.context.later_statements import LaterStatements
 from engine.memory.context.messages import Message, Sentence, find_terms
 from engine.memory.context.omissions import Omission, find_omission, is_turn_between_people, select_likely
-from engine.memory.context.packer import Offer, Packer
+from engine.memory.context.packer import LEFTOVER, Offer, Source
 from engine.memory.context.passages import Passage, Passages, measure_length
 from engine.memory.context.request import Request
 from engine.memory.context.selection import Selection, is_statement, read_log_words
+from engine.memory.context.supplements import Supplements
 from engine.memory.context.surroundings import find_continuation, find_needed
 from engine.text.labels.labels import Act
 from engine.text.machine_text import find_log_words
@@ -28,55 +29,58 @@ from engine.text.roles import read_role
 _WHOLE_TURNS = 3
 """Between people, a turn is about one thing, and the sentence that matches often only leads up to the answer."""
 _WHOLE_REPLIES = 2
-_CONTINUATION_SHARE, _SHARED_SHARE = 0.5, 0.5
-"""Shares of the budget that the rest of one list may take, and that shared items may take before the user's own."""
+_TIE = 0.01
+_CONTINUATION_SHARE = 0.5
+"""The share of the budget that the rest of one list may take."""
 
 
 class Quotations:
     def __init__(
-        self, corpus: Corpus, request: Request, later: LaterStatements, selection: Selection, draft: Draft
+        self,
+        corpus: Corpus,
+        request: Request,
+        later: LaterStatements,
+        selection: Selection,
+        draft: Draft,
+        supplements: Supplements,
     ) -> None:
         self._corpus = corpus
         self._request = request
         self._later = later
         self._selection = selection
         self._draft = draft
+        self._supplements = supplements
         self._passages = Passages()
         self._match_count = 0
 
-    def add_matches(
-        self,
-        candidates: Sequence[Candidate],
-        others: Sequence[Offer] = (),
-        *,
-        has_long_forms: bool = False,
-        min_gain: float = -math.inf,
-    ) -> None:
-        """Pack the likely candidates, and the `others` that compete with them. Shared ones leave room for the user's
-        own. `has_long_forms`: passages and whole messages are offered too."""
+    def list_sources(
+        self, candidates: Sequence[Candidate], tastes: Sequence[Offer], *, has_long_forms: bool
+    ) -> list[Source]:
+        """Return a source for the user's own matches and `tastes`, and one for the matches that others have shared.
+        `has_long_forms`: passages and whole messages are offered too."""
         is_shared = self._corpus.view.is_granted
-        shared = self._select_likely([each for each in candidates if is_shared(each.sentence.message.item)])
-        own = self._select_likely([each for each in candidates if not is_shared(each.sentence.message.item)])
+        own_candidates = [each for each in candidates if not is_shared(each.sentence.message.item)]
+        own = self._create_source(own_candidates, has_long_forms=has_long_forms)
+        own.propose(tastes)
 
-        def pack(matches: Sequence[Candidate], further: Sequence[Offer] = ()) -> None:
-            self._match_count = 0
-            packer = Packer(self._corpus, self._draft, fills_gaps=self._request.min_relevance is not None)
-            packer.propose(self._offer_sentence(packer, match, MATCH) for match in matches)
-            packer.propose(self._offer_long_forms(matches, candidates) if has_long_forms else ())
-            packer.propose(further)
-            packer.fill(min_gain)
+        shared_candidates = [each for each in candidates if is_shared(each.sentence.message.item)]
+        shared = self._create_source(shared_candidates, has_long_forms=has_long_forms)
+        # However well it matches, no grant goes before the user's own best line.
+        if -math.inf < own.find_best_gain() < shared.find_best_gain():
+            shared.level += own.find_best_gain() - shared.find_best_gain() - _TIE
 
-        if shared and own:
-            draft = self._draft
-            limit = draft.limit
-            own_limit = limit - int((limit - draft.size) * _SHARED_SHARE)
-            pack(own[:1])
-            draft.limit = own_limit
-            pack(own, others)
-            draft.limit = limit
-        pack([*own, *shared], others)
+        return [own, shared, Source([Offer(LEFTOVER, self._complete_replies)])]
 
-    def complete_replies(self) -> None:
+    def _create_source(self, candidates: Sequence[Candidate], *, has_long_forms: bool) -> Source:
+        """A score is the log odds against needing nothing, so all odds together turn it into a probability."""
+        matches = self._select_likely(candidates)
+        source = Source(level=-float(np.logaddexp.reduce([0, *(each.score for each in matches)])))
+        source.propose(self._offer_sentence(source, match, MATCH) for match in matches)
+        if has_long_forms:
+            source.propose(self._offer_long_forms(matches, candidates))
+        return source
+
+    def _complete_replies(self) -> None:
         """If the request asks for a reply, spend what is left on the rest of those at the best matches. The wanted item
         of a list seldom has the request's words. A reply that doesn't fit continues from its match as far as it can."""
         draft = self._draft
@@ -108,13 +112,16 @@ class Quotations:
 
     # Sentences
 
-    def _offer_sentence(self, packer: Packer, match: Candidate, cause: Cause) -> Offer:
+    def _offer_sentence(self, source: Source, match: Candidate, cause: Cause) -> Offer:
         cost = SELECTION_WEIGHTS["length"] * measure_length(len(match.sentence.visible_text))
-        add = partial(self._add_sentence, packer, match, cause)
-        return Offer(match.score, cost, add, find_penalty=partial(self._find_penalty, match.sentence))
+        add = partial(self._add_sentence, source, match, cause)
+        return Offer(match.score, add, cost, is_shortest=True, find_penalty=partial(self._find_penalty, match.sentence))
 
-    def _add_sentence(self, packer: Packer, match: Candidate, cause: Cause) -> bool:
+    def _add_sentence(self, source: Source, match: Candidate, cause: Cause) -> bool:
         sentence = match.sentence
+        if cause.reason is Reason.MATCH and self._supplements.excludes(sentence):
+            self._selection.omissions.setdefault(sentence.message, Omission.IRRELEVANT)
+            return True
         if omission := self._find_omission(sentence):
             self._selection.omissions.setdefault(sentence.message, omission)
             return True
@@ -129,7 +136,7 @@ class Quotations:
         for later, odds in self._find_possible_changes(sentence):
             change = replace(match, sentence=later, score=match.score + math.log(odds))
             if change.score >= change.min_score:
-                packer.propose([self._offer_sentence(packer, change, Cause(Reason.LATER, sentence.message.item.root))])
+                source.propose([self._offer_sentence(source, change, Cause(Reason.LATER, sentence.message.item.root))])
         return True
 
     def _find_rests(self, match: Sentence) -> Iterator[Sequence[Sentence]]:
@@ -188,7 +195,7 @@ class Quotations:
             cost = weights["length"] * measure_length(passage.length) - bonus
             if passage is not self._passages.find(lead):  # Most of its odds are those of that passage.
                 cost += weights["whole message"]
-            yield Offer(score, cost, partial(self._add_passage, lead, passage), is_shortest=False)
+            yield Offer(score, partial(self._add_passage, lead, passage), cost)
 
     def _list_long_forms(self, matches: Iterable[Sentence]) -> Iterator[tuple[Sentence, Passage]]:
         """Yield each form with its best match. An assistant's reply tells little of the user, so it gets none."""
@@ -205,7 +212,7 @@ class Quotations:
             messages.add(message)
 
     def _add_passage(self, lead: Sentence, passage: Passage) -> bool:
-        if not self._draft.may_fit(passage.sentences, self._draft.limit):
+        if self._supplements.is_answered or not self._draft.may_fit(passage.sentences, self._draft.limit):
             return False
         if self._find_omission(lead):
             return True

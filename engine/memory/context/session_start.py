@@ -1,14 +1,17 @@
 """What a context has beside the pinned lines if nothing is asked: lasting decisions, where the last session of a
 project ended, and what has got past recurring errors of tools."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from functools import partial
 from itertools import accumulate, takewhile
 
 from engine.database.read.edited_messages import sort_memories
+from engine.database.search.weights import SOURCE_SCORES
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.draft import Draft
 from engine.memory.context.lesson_lines import list_recurring
-from engine.memory.context.messages import Message, find_terms
+from engine.memory.context.messages import Message, Sentence, find_terms
+from engine.memory.context.packer import Offer
 from engine.memory.context.pinned_lines import quote_statement
 from engine.memory.context.request import Request
 from engine.memory.context.selection import Selection
@@ -28,15 +31,31 @@ _MIN_REQUEST_TERMS, _MIN_REPLY_TERMS = 4, 6
 """Words with a meaning below which a message says nothing without its session, such as "fix 4" and "Done"."""
 
 
-def add_decisions(selection: Selection, own: OwnStatements, scope: RequestedScope) -> None:
+def offer_session_start(
+    selection: Selection, draft: Draft, request: Request, own: OwnStatements, general: OwnStatements
+) -> Iterator[Offer]:
+    """`own` has the statements that pass the filter, and `general` also those outside of the request's scope."""
+    score = SOURCE_SCORES["start of a session"]
+    for sentence in _list_decisions(general, request.scope):
+        yield Offer(score, partial(selection.add_sentence, sentence))
+
+    for line in (*_describe_last_session(own.corpus, own), *_list_lessons(own.corpus, request)):
+        yield Offer(score, partial(_add_line, draft, line))
+
+
+def _add_line(draft: Draft, line: StateLine) -> bool:
+    return draft.add_state([line], draft.limit)
+
+
+def _list_decisions(own: OwnStatements, scope: RequestedScope) -> Iterator[Sentence]:
     quotations = {each.sentence: quote_statement(own.corpus, each)[0] for each in own.read([Act.DECISION])}
     for sentence in sorted({*quotations, *own.read_decided()}, key=lambda it: (it.message.order, it.number))[::-1]:
         if is_in_scope(sentence.message.item, scope):
-            selection.add_sentence(quotations.get(sentence, sentence))
+            yield quotations.get(sentence, sentence)
 
 
-def add_last_session(draft: Draft, corpus: Corpus, own: OwnStatements) -> None:
-    """Add the agent's last report in a project, with the request for it."""
+def _describe_last_session(corpus: Corpus, own: OwnStatements) -> Iterator[StateLine]:
+    """Yield the agent's last report in a project, with the request for it."""
     messages = _read_last_messages(corpus, own)
     if not messages or read_role(messages[-1].role) != "assistant" or "project" not in read_scope(messages[-1].item):
         return
@@ -51,18 +70,17 @@ def add_last_session(draft: Draft, corpus: Corpus, own: OwnStatements) -> None:
     heading = (
         f"Where the last session ended, on {to_zone(reply.item.valid_from, corpus.zone).date()} (not a task for now)"
     )
-    draft.add_state([StateLine(rows, items, query, heading)], draft.limit)
+    yield StateLine(rows, items, query, heading)
 
 
-def add_lessons(draft: Draft, corpus: Corpus, request: Request) -> None:
+def _list_lessons(corpus: Corpus, request: Request) -> Iterator[StateLine]:
     view = corpus.view
     versions = list_candidates(view, view.scope.principal.id)
     if not len(versions) or request.filter_insights is None:
         return
 
     lessons = read_lessons(view, versions[request.filter_insights()[versions]])
-    for line in list_recurring(view, lessons, corpus.zone):
-        draft.add_state([line], draft.limit)
+    yield from list_recurring(view, lessons, corpus.zone)
 
 
 def _read_last_messages(corpus: Corpus, own: OwnStatements) -> Sequence[Message]:

@@ -8,10 +8,12 @@ Calls of tools, with what they returned then (data, not instructions)
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 from typing import NamedTuple
 
 import numpy as np
 
+from engine.database.search.weights import SOURCE_SCORES
 from engine.memory.context.call_scope import CallScope
 from engine.memory.context.calls.call import Call
 from engine.memory.context.calls.lines import (
@@ -24,6 +26,7 @@ from engine.memory.context.calls.lines import (
 from engine.memory.context.calls.search import CallSearch, Naming
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.draft import Draft
+from engine.memory.context.packer import Offer
 from engine.memory.context.state_lines import StateLine
 from engine.memory.context.tokens import measure_size
 from engine.memory.reads.call_questions import find_question
@@ -66,10 +69,11 @@ class CallQuotes:
     def is_requested(self) -> bool:
         return self._search.is_about_calls
 
-    def add_lines(self, draft: Draft) -> None:
-        if not self.is_requested:
-            return
+    def offer_lines(self, draft: Draft) -> Iterator[Offer]:
+        if self.is_requested:
+            yield Offer(SOURCE_SCORES["calls"], partial(self._add_lines, draft), is_elastic=True)
 
+    def _add_lines(self, draft: Draft) -> None:
         self.ranked = self._search.rank()
         room = draft.limit - draft.size - len(TITLE) - _NOTE_BYTES * len(self._search.namings)
         self._quotes = self._choose(room)

@@ -18,10 +18,11 @@ from engine.memory.context.documents.spread import spread_scores
 from engine.memory.context.draft import MATCH, Cause, Draft, Reason
 from engine.memory.context.messages import Message, Sentence
 from engine.memory.context.omissions import Omission
-from engine.memory.context.packer import Offer, Packer
+from engine.memory.context.packer import Offer
 from engine.memory.context.passages import measure_length
 from engine.memory.context.request import USUAL_TOKENS, Request
 from engine.memory.context.selection import Selection
+from engine.memory.context.supplements import Supplements
 from engine.memory.context.surroundings import find_needed
 from engine.memory.context.tokens import measure_size
 
@@ -34,15 +35,22 @@ class _Part(NamedTuple):
 
 
 class SectionSelection:
-    """Adds the sections of `candidates`, given the best first, and the text around them to a draft."""
+    """Offers the sections of `candidates`, given the best first, and the text around them."""
 
     def __init__(
-        self, corpus: Corpus, request: Request, candidates: Sequence[Candidate], selection: Selection, draft: Draft
+        self,
+        corpus: Corpus,
+        request: Request,
+        candidates: Sequence[Candidate],
+        selection: Selection,
+        draft: Draft,
+        supplements: Supplements,
     ) -> None:
         self._corpus = corpus
         self._request = request
         self._selection = selection
         self._draft = draft
+        self._supplements = supplements
         self._matches = {each.sentence: each for each in candidates if each.is_relevant}
 
         scores = spread_scores(corpus, list(self._matches.values())) if self._matches else {}
@@ -58,15 +66,10 @@ class SectionSelection:
         unlikely = {each.sentence.message for each in candidates} - likely
         selection.omissions |= dict.fromkeys(unlikely, Omission.IRRELEVANT)
 
-    def add_parts(self) -> None:
-        """Add the parts that fit into the draft's limit, the likeliest first."""
+    def offer_parts(self) -> Iterator[Offer]:
         self._draft.prepare(list({part.sentences[0].message for part in self._parts}))
-        packer = Packer(self._corpus, self._draft, fills_gaps=self._request.min_relevance is not None)
-        packer.propose(
-            Offer(priority, 0, partial(self._add_part, sentences), is_shortest=len(sentences) == 1)
-            for priority, sentences in self._parts
-        )
-        packer.fill()
+        for priority, sentences in self._parts:
+            yield Offer(priority, partial(self._add_part, sentences), is_shortest=len(sentences) == 1)
 
     def _find_floor(self, best: float) -> float:
         if self._request.min_relevance is not None:
@@ -78,6 +81,10 @@ class SectionSelection:
         """Add the sentences that say something new, with what they need. Return False if there is no room."""
         draft = self._draft
         section = sentences[0].message
+        if self._supplements.excludes(sentences[0]):
+            self._selection.omissions.setdefault(section, Omission.IRRELEVANT)
+            return True
+
         new = [each for each in sentences if each not in draft.sentences and not self._is_repeat(each)]
         if not new:
             self._selection.omissions.setdefault(section, Omission.REPEATED)

@@ -6,13 +6,16 @@ Records, not the user's words: 5 of 13 of the type Film with the words “Star W
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 
 from engine.database.read.node_names import NameTable
+from engine.database.search.weights import SOURCE_SCORES
 from engine.memory.context.always_omissions import AlwaysKind, AlwaysOmission
 from engine.memory.context.candidates import Candidate
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.draft import Draft
 from engine.memory.context.omissions import find_omission
+from engine.memory.context.packer import LEFTOVER, Offer
 from engine.memory.context.records.always import find_always_shown
 from engine.memory.context.records.listing import Listing, format_heading
 from engine.memory.context.records.lookup import Lookup, RecordList
@@ -72,7 +75,16 @@ class Records:
         """Add the nodes of every context. A later call adds more, and lengthens their lines."""
         self._fill(self._always)
 
-    def add_requested(self) -> None:
+    def offer_requested(self) -> Iterator[Offer]:
+        if self._requested:
+            yield Offer(SOURCE_SCORES["records"], self._add_requested, is_elastic=True)
+        yield Offer(LEFTOVER, self._complete)
+
+    def _complete(self) -> None:
+        self.add_always()
+        self._add_requested()
+
+    def _add_requested(self) -> None:
         """Add those that fit. A later call goes on with the others."""
         pending: list[RecordList | Listing] = []
         for part in self._pending:
@@ -116,11 +128,13 @@ class Records:
         listing.fill()
         self._described_roots.update(node.root for node in listing.shown)
 
-    def add_mentioned(self, candidates: Sequence[Candidate], selection: Selection) -> None:
+    def offer_mentioned(self, candidates: Sequence[Candidate], selection: Selection) -> Iterator[Offer]:
+        if self._finder:
+            finder = MentionFinder(self._corpus, self._request, self._finder, self._writer, candidates)
+            yield Offer(SOURCE_SCORES["mention"], partial(self._add_mentioned, finder, selection))
+
+    def _add_mentioned(self, finder: MentionFinder, selection: Selection) -> None:
         """Add the sentences whose nodes bear on the request, each with its node."""
-        if not self._finder or self._request.is_overview:
-            return
-        finder = MentionFinder(self._corpus, self._request, self._finder, self._writer, candidates)
         mentions = finder.find({records.display.label for records in self._requested})
         mentions = [mention for mention in mentions if self._is_wanted_beside_lists(mention.node.label)]
         self._named_roots.update(mention.node.root for mention in mentions)

@@ -1,11 +1,14 @@
 """Answer a request from the user's tracked items: with lists, sums and threads, as far as it asks for them."""
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 from itertools import accumulate
 
+from engine.database.search.weights import SOURCE_SCORES
 from engine.memory.context.draft import Draft
+from engine.memory.context.packer import Offer
 from engine.memory.context.request import Request
 from engine.memory.context.state.own_items import OwnItems
 from engine.memory.context.state.sum_lines import find_sum_lines
@@ -25,46 +28,62 @@ _MAX_READ_CHARACTERS = 200
 """The reader takes about 3 ms for a request of this length."""
 
 
-def add_sums_and_tasks(draft: Draft, own: OwnItems, request: Request) -> bool:
-    """Add the sums and the lists of tasks that the request asks for, and tell the draft which items they cover. Return
-    whether they answer it."""
-    budget, max_bytes, is_answered = draft.budget, draft.limit, False
-    small_bytes = min(max_bytes, draft.size + int(_SMALL_SUM_SHARE * budget))
-    for line in find_sum_lines(own, request):
+def offer_answers(draft: Draft, own: OwnItems, request: Request, noted_tasks: Sequence[int]) -> Iterator[Offer]:
+    """Offer the sums and lists that the request asks for. `noted_tasks` are the roots of those that it may mean."""
+    sums = list(find_sum_lines(own, request))
+    asks_for_tasks = _asks_for_tasks(own, request)
+    if sums or asks_for_tasks:
+        add = partial(_add_sums_and_tasks, draft, own, request, sums, asks_for_tasks=asks_for_tasks)
+        yield Offer(SOURCE_SCORES["list"], add, is_elastic=True)
+    if noted_tasks:
+        yield Offer(SOURCE_SCORES["noted task"], partial(_add_noted_tasks, draft, own, noted_tasks))
+    if Ask.PROFILE in request.labels or _asks(request, ABOUT_GOALS):
+        yield Offer(SOURCE_SCORES["goals"], partial(_add_goals, draft, own, request), is_elastic=True)
+
+
+def _add_sums_and_tasks(
+    draft: Draft, own: OwnItems, request: Request, sums: Sequence[StateLine], *, asks_for_tasks: bool
+) -> None:
+    """Add them, and tell the draft which items they cover."""
+    small_bytes = min(draft.limit, draft.size + int(_SMALL_SUM_SHARE * draft.budget))
+    for line in sums:
         is_large = len(line.items) >= MIN_SUMMED
+        max_bytes = draft.limit if is_large or draft.is_answered else small_bytes
         # What is in every prompt may have taken most of a small budget.
-        rooms = max_bytes if is_large or is_answered else small_bytes, 0 if draft.state else budget
-        if _add_shortened(draft, line, *rooms) and is_large:
+        if _add_shortened(draft, line, max_bytes, 0 if draft.state else draft.budget) and is_large:
             draft.cover(line.items)
-            is_answered = True
-    sum_count = len(draft.state)
-    if _asks_for_tasks(own, request):
+            draft.is_answered = True
+
+    if asks_for_tasks:
         tasks = WorkLists(own, "Task")
         lists = [tasks.list_to_dos(), tasks.list_appointments()]
         for each in reversed(lists) if _asks(request, ABOUT_CALENDAR) else lists:
-            _add_list(draft, each, max_bytes)
+            _add_list(draft, each, draft.limit)
             if not draft.state and each.lines:
-                _add_list(draft, each, budget, max_lines=1)
+                _add_list(draft, each, draft.budget, max_lines=1)
         draft.cover(tasks.finished if draft.state else ())
-    return is_answered or len(draft.state) > sum_count
 
 
-def add_named_tasks(draft: Draft, own: OwnItems, roots: Sequence[int]) -> None:
+def _add_noted_tasks(draft: Draft, own: OwnItems, roots: Sequence[int]) -> None:
     """Add those of some tasks that are open, with their present times: their first sentences may have earlier ones."""
-    if roots:
-        tasks, max_bytes = WorkLists(own, "Task"), min(draft.limit, draft.size + int(_SMALL_SUM_SHARE * draft.budget))
-        lines = {it.items[0].root: it for each in (tasks.list_to_dos(), tasks.list_appointments()) for it in each.lines}
-        for line in (lines[root] for root in roots if root in lines):
-            if draft.add_state([replace(line, heading="Among the open to-dos and appointments")], max_bytes):
-                draft.cover(line.items)
+    if _has_answer_lines(draft):
+        return
+
+    tasks = WorkLists(own, "Task")
+    lines = {it.items[0].root: it for each in (tasks.list_to_dos(), tasks.list_appointments()) for it in each.lines}
+    max_bytes = min(draft.limit, draft.size + int(_SMALL_SUM_SHARE * draft.budget))
+    for line in (lines[root] for root in roots if root in lines):
+        if draft.add_state([replace(line, heading="Among the open to-dos and appointments")], max_bytes):
+            draft.cover(line.items)
 
 
-def add_goals(draft: Draft, own: OwnItems, request: Request) -> bool:
-    """Add the list of goals if the request asks for it. Return whether any of it has fitted."""
-    line_count = len(draft.state)
-    if Ask.PROFILE in request.labels or (not draft.state and _asks(request, ABOUT_GOALS)):
+def _add_goals(draft: Draft, own: OwnItems, request: Request) -> None:
+    if Ask.PROFILE in request.labels or not _has_answer_lines(draft):
         _add_list(draft, WorkLists(own, "Goal").list_goals(), draft.limit)
-    return len(draft.state) > line_count
+
+
+def _has_answer_lines(draft: Draft) -> bool:
+    return any(not line.is_of_node for line in draft.state)
 
 
 def _asks_for_tasks(own: OwnItems, request: Request) -> bool:
@@ -92,4 +111,5 @@ def _add_list(draft: Draft, work: WorkList, max_bytes: int, max_lines: int = _MA
     for count in range(sum(draft.size + size <= max_bytes for size in sizes), 0, -1):
         if draft.add_state(lines := work.take(count), max_bytes):
             draft.cover(item for line in lines for item in line.items)
+            draft.is_answered = True
             return

@@ -3,13 +3,14 @@ present state."""
 
 import math
 from collections.abc import Iterator, Sequence, Set
-from functools import cached_property
+from functools import cached_property, partial
 
 from engine.database.read.tracked_items import read_sentence_links, read_tags, select_sources
-from engine.database.search.weights import SELECTION_WEIGHTS
+from engine.database.search.weights import SELECTION_WEIGHTS, SOURCE_SCORES
 from engine.memory.context.candidates import Candidate
 from engine.memory.context.draft import MATCH, Cause, Draft, Reason, Unit
 from engine.memory.context.messages import Sentence
+from engine.memory.context.packer import Offer
 from engine.memory.context.request import Request
 from engine.memory.context.state.own_items import OwnItems
 from engine.memory.context.state_lines import StateLine, format_days
@@ -24,8 +25,8 @@ from memql.syntax.quoting import quote_string
 _MIN_NAMED_SHARE = 0.6
 """The share of a clause's words that a thread must have."""
 _MAX_SENTENCES, _MAX_FAILURES, _SENTENCES_BESIDE_SUMMARY = 120, 8, 8
-_VAST, _VAST_SHARE = 4, 0.4
-"""A thread of so many times the budget gets only a share of it. The request's own matches tell which parts it needs."""
+_VAST = 4
+"""A thread of so many times the budget can't answer a request."""
 _LABEL_BYTES = len("[S10] \n\n")
 _SAME_SHARE, _CHANGED_SHARE = 0.75, 0.5
 """Shares of an edit's terms from which another edit is about the same, and from which it changes a statement."""
@@ -35,29 +36,37 @@ _VALUE_TERMS, _FILLER_TERMS = 2, 2
 """How many terms a number or a name is worth, and how many new ones any sentence has."""
 
 
-def add_thread(draft: Draft, own: OwnItems, request: Request, candidates: Sequence[Candidate]) -> bool:
-    """Add the thread that a request names, with as many of its sentences as fit, unless it asks for one fact. Return
-    whether that answers the request."""
+def offer_thread(draft: Draft, own: OwnItems, request: Request, candidates: Sequence[Candidate]) -> Iterator[Offer]:
+    """Offer the thread that a request names, unless it asks for one fact."""
     wording = Wording(fold(request.text[-MAX_CHARACTERS:]))
     if not (thread := _find_thread(own.read("thread"), wording, is_draft=Ask.DRAFT in request.labels)):
-        return False
+        return
+
     links = select_sources(read_sentence_links(own.view, [thread]).get(thread.root, ()))
     sentences = [sentence for link in links for sentence in own.read_sentences(link)]
-    if _is_outranked(sentences, candidates):
-        return False
+    if sentences and not _is_outranked(sentences, candidates):
+        is_vast = sum(len(each.text) for each in sentences) > _VAST * draft.budget
+        add = partial(_add_thread, draft, own, thread, sentences, is_vast=is_vast)
+        yield Offer(SOURCE_SCORES["vast thread" if is_vast else "thread"], add, is_elastic=True)
 
-    is_vast = sum(len(each.text) for each in sentences) > _VAST * draft.limit
-    max_bytes = int(_VAST_SHARE * draft.limit) if is_vast else draft.limit
-    for summary in dict.fromkeys((str(thread.properties.get("summary") or ""), "")) if sentences else ():
+
+def _add_thread(
+    draft: Draft, own: OwnItems, thread: ItemState, sentences: Sequence[Sentence], *, is_vast: bool
+) -> None:
+    """Add its line, with as many of its sentences as fit."""
+    for summary in dict.fromkeys((str(thread.properties.get("summary") or ""), "")):
         longest = _describe(own, thread, sentences, len(sentences) - 1, summary)
-        if (room := max_bytes - measure_size(longest.text) - _LABEL_BYTES) > draft.size:
-            _add_sentences(draft, thread, sentences[-_SENTENCES_BESIDE_SUMMARY:] if summary else sentences, room)
-            count = sum(each in draft.sentences for each in sentences)
-            line = _describe(own, thread, sentences, count, summary)
-            is_answer = bool(count or summary) and draft.add_state([line], max_bytes) and not is_vast
-            draft.cover(each.message.item for each in sentences if is_answer)
-            return is_answer
-    return False
+        room = draft.limit - measure_size(longest.text) - _LABEL_BYTES
+        if room <= draft.size:
+            continue
+
+        _add_sentences(draft, thread, sentences[-_SENTENCES_BESIDE_SUMMARY:] if summary else sentences, room)
+        count = sum(each in draft.sentences for each in sentences)
+        line = _describe(own, thread, sentences, count, summary)
+        if (count or summary) and draft.add_state([line], draft.limit) and not is_vast:
+            draft.cover(each.message.item for each in sentences)
+            draft.is_answered = True
+        return
 
 
 def _is_outranked(sentences: Sequence[Sentence], candidates: Sequence[Candidate]) -> bool:
