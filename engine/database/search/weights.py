@@ -219,7 +219,7 @@ SOURCE_SCORES = {
     "fact": 0.5,  # A line of the profile that says as much as its sentence.
     "mention": 0.5,  # A sentence with the node that it names.
     "start of a session": 0.0,
-    "vast thread": -1.0,  # The request's own matches tell which of its parts are needed.
+    "vast thread": 0.0,  # The request's own matches tell which of its parts are needed.
 }
 """The scores of what a request gets by its wording or by a name. They are on the scale of the packer, where a sentence
 that is surely needed has 0. A list is worth many sentences."""
@@ -241,6 +241,7 @@ SELECTION_WEIGHTS = {
     "range": 5.5,  # A part of a document is left out if its log odds are so much less than those of the best.
     "whole section": 1.25,  # What a section gains against its single sentences, since it can be understood,
     "room of a section": 6.0,  # and what it loses by its share of the budget. So a small one gets sentences.
+    "whole page": 0.8,  # Of the logarithm of its share of all odds, like the sum of such weights in `SPREAD_WEIGHTS`.
     "length in a section": 0.5,  # Of the logarithm of a sentence's length beyond a usual one.
     "second hop": 0.5,  # The log odds of a certain hop, against those of all sentences of documents together.
     "doubtful hop": 1.5,  # The exponent of its probability: a hop costs a heading and the bridge too.

@@ -1,4 +1,4 @@
-"""Offer the likeliest parts of documents to the packer: single sentences, and whole sections."""
+"""Offer the likeliest parts of documents to the packer: single sentences, whole sections, and short pages."""
 
 import math
 from collections import defaultdict
@@ -6,6 +6,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from typing import NamedTuple
 
+import numpy as np
+
+from engine.database.projections.columns.version_columns import Numbers
 from engine.database.search.weights import SELECTION_WEIGHTS
 from engine.memory.context.candidates import Candidate
 from engine.memory.context.corpus import Corpus
@@ -13,6 +16,7 @@ from engine.memory.context.documents.sentences import (
     find_answer_start,
     find_wrapped,
     repeats_other_document,
+    select_content,
 )
 from engine.memory.context.documents.spread import spread_scores
 from engine.memory.context.draft import MATCH, Cause, Draft, Reason
@@ -25,6 +29,10 @@ from engine.memory.context.selection import Selection
 from engine.memory.context.supplements import Supplements
 from engine.memory.context.surroundings import find_needed
 from engine.memory.context.tokens import measure_size
+
+_BYTES_PER_WORD = 7
+_MAX_PAGE_SHARE = 0.6
+"""The part of the budget that one whole document may take."""
 
 
 class _Part(NamedTuple):
@@ -59,8 +67,8 @@ class SectionSelection:
             scores = {sentence: score for sentence, score in scores.items() if sentence.message in relevant}
 
         parts = sorted(_list_parts(scores, draft.budget), key=lambda part: -part.priority)
-        floor = self._find_floor(parts[0].priority) if parts else 0
-        self._parts = [part for part in parts if part.priority >= floor]
+        self._floor = self._find_floor(parts[0].priority) if parts else 0
+        self._parts = [part for part in parts if part.priority >= self._floor]
 
         likely = {part.sentences[0].message for part in self._parts}
         unlikely = {each.sentence.message for each in candidates} - likely
@@ -70,6 +78,32 @@ class SectionSelection:
         self._draft.prepare(list({part.sentences[0].message for part in self._parts}))
         for priority, sentences in self._parts:
             yield Offer(priority, partial(self._add_part, sentences), is_shortest=len(sentences) == 1)
+        if self._request.min_relevance is None:
+            yield from self._offer_pages()
+
+    def _offer_pages(self) -> Iterator[Offer]:
+        """Offer short documents whole, since half of a procedure misleads. Each has the odds of all its matches."""
+        view = self._corpus.view
+        scores: defaultdict[int, list[float]] = defaultdict(list)
+        for sentence, match in self._matches.items():
+            scores[sentence.message.item.stream].append(match.score)
+        total = np.logaddexp.reduce([match.score for match in self._matches.values()])
+
+        for stream, own_scores in scores.items():
+            score = SELECTION_WEIGHTS["whole page"] * float(np.logaddexp.reduce(own_scores) - total)
+            if score < self._floor:
+                continue
+
+            versions = self._corpus.select(view.scope.visible_in_stream(stream, "Memory"))
+            size = _BYTES_PER_WORD * view.stores.texts.traits.word_counts(versions).sum()
+            if size <= _MAX_PAGE_SHARE * self._draft.budget:
+                yield Offer(score, partial(self._add_page, versions))
+
+    def _add_page(self, versions: Numbers) -> bool:
+        sections = sorted(self._corpus.messages.read(versions.tolist()), key=lambda section: section.order)
+        self._draft.prepare(sections)
+        sentences = [sentence for section in sections if section.is_section for sentence in select_content(section)]
+        return bool(sentences) and self._add_part(sentences)
 
     def _find_floor(self, best: float) -> float:
         if self._request.min_relevance is not None:
