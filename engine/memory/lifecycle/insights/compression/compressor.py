@@ -36,7 +36,10 @@ _END_REASON = "its messages or their facts have changed"
 
 
 def _quote_sentences(transcript: Transcript) -> _Lines:
-    sentences = choose_sentences(transcript) if transcript.is_conversation else []
+    if not transcript.is_conversation:
+        return []
+
+    sentences = choose_sentences(transcript)
     chosen = {message: list(own) for message, own in groupby(sentences, key=lambda sentence: sentence.message)}
     lines = []
     for message, following in zip_longest(transcript.messages, transcript.messages[1:]):
@@ -48,6 +51,9 @@ def _quote_sentences(transcript: Transcript) -> _Lines:
 
 
 def _quote_logs(transcript: Transcript) -> _Lines:
+    if not transcript.logs:
+        return []
+
     messages = list(transcript.logs)
     lines = choose_log_lines(list(transcript.logs.values()), _MAX_PROCEDURE_CHARACTERS, Salience.SUCCESS)
     outdated = [" ".join(each.text.split()) for each in transcript.outdated]

@@ -27,22 +27,34 @@ class Transcript:
     """The messages of an episode, in the order in which they were said."""
 
     def __init__(self, view: ReadView, episode: Episode) -> None:
-        keep = np.zeros(view.scope.count, np.bool_)
-        keep[episode.memories] = True
+        self._view = view
         self._episode = episode
-        self.corpus = Corpus(view, keep, NO_PASSAGE_QUERY)
-        self.messages = sorted(self.corpus.messages.read(episode.memories), key=lambda message: message.order)
+
+    @cached_property
+    def corpus(self) -> Corpus:
+        keep = np.zeros(self._view.scope.count, np.bool_)
+        keep[self._episode.memories] = True
+        return Corpus(self._view, keep, NO_PASSAGE_QUERY)
+
+    @cached_property
+    def messages(self) -> list[Message]:
+        """They are read late: each start looks at all episodes without a summary, and most are too short for one."""
+        return sorted(self.corpus.messages.read(self._episode.memories), key=lambda message: message.order)
 
     @property
     def is_conversation(self) -> bool:
         """Whether enough was said for a summary."""
+        min_messages = self._view.limits.summary_messages
+        if len(self._episode.memories) < min_messages:
+            return False
+
         sizes = [len(message.text) for message in self.messages if not (message in self.logs or message.is_section)]
-        return len(sizes) >= self.corpus.view.limits.summary_messages and sum(sizes) >= _MIN_CHARACTERS
+        return len(sizes) >= min_messages and sum(sizes) >= _MIN_CHARACTERS
 
     @cached_property
     def outdated(self) -> set[Sentence]:
         """The sentences that told facts which no longer hold, or may not."""
-        view = self.corpus.view
+        view = self._view
         return {
             sentence
             for message in self.messages
@@ -54,6 +66,11 @@ class Transcript:
     @cached_property
     def logs(self) -> Mapping[Message, str]:
         """The whole texts of long logs and of the results of tools; none if they are too little to compress."""
+        items = self._view.items(self._episode.memories)
+        all_lines = sum(len(str(item.properties["text"]).splitlines()) for item in items)
+        if len(items) < _MIN_TOOL_RESULTS and all_lines < MIN_LOG_LINES:
+            return {}
+
         texts = {
             message: clean_message(text).text
             for message in self.messages
