@@ -1,6 +1,6 @@
 """Find the passage of a long text that matches a search best, by its words and by its embedding."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 import numpy as np
@@ -41,10 +41,7 @@ class Passage:
 def find_passages(view: ReadView, query: PassageQuery, items: Sequence[ItemState]) -> list[Passage | None]:
     """Return the best passage of each item; the entire text if it is short, and None if there is none."""
     long_texts = [item.dense for item in items if view.stores.texts.traits.has_passages(item.dense)]
-    spans: dict[int, Span | None] = {}
-    if long_texts:
-        words = query.look_up_words(view)
-        spans = {dense: _find_span(view, query, words, dense) for dense in long_texts}
+    spans = dict(zip(long_texts, _find_spans(view, query, long_texts), strict=True))
     passages: list[Passage | None] = []
     for item in items:
         text = view.catalog.text_of(item.kind, item.properties)
@@ -53,16 +50,24 @@ def find_passages(view: ReadView, query: PassageQuery, items: Sequence[ItemState
     return passages
 
 
-def _find_span(view: ReadView, query: PassageQuery, words: WordQuery, dense: int) -> Span | None:
-    """Return the passage of a long text with the highest sum of its share of the words and its cosine. In conversations
-    this finds the sentence that answers a question more often (55 %) than words (53 %) or embeddings (48 %) alone."""
-    spans, word_scores = words.passages(dense)
-    if not len(spans):
-        return None
-    totals = word_scores / max(words.full_score, 1.0)
-    if query.vector is not None:
-        starts, cosines = view.stores.vectors.passage_cosines(query.model, query.vector, dense)
-        if np.array_equal(starts, spans[:, 0]):
-            totals = totals + cosines
-    start, end = spans[np.argmax(totals)].tolist()
-    return start, end
+def _find_spans(view: ReadView, query: PassageQuery, dense_ids: Sequence[int]) -> Iterator[Span | None]:
+    """Yield the passage of each long text with the highest sum of its share of the words and its cosine. In
+    conversations this finds the sentence that answers a question more often (55 %) than words (53 %) or embeddings
+    (48 %) alone."""
+    if not dense_ids:
+        return
+
+    words = query.look_up_words(view)
+    full_score = max(words.full_score, 1.0)
+    for dense, (spans, word_scores) in zip(dense_ids, words.passages(dense_ids), strict=True):
+        if not len(spans):
+            yield None
+            continue
+
+        totals = word_scores / full_score
+        if query.vector is not None:
+            starts, cosines = view.stores.vectors.passage_cosines(query.model, query.vector, dense)
+            if np.array_equal(starts, spans[:, 0]):
+                totals = totals + cosines
+        start, end = spans[np.argmax(totals)].tolist()
+        yield start, end

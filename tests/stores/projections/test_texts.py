@@ -337,7 +337,7 @@ def test_shortcuts_of_a_search_change_no_hit(tmp_path: Path, monkeypatch: pytest
             for text in texts[:80]:
                 query = store.query(text, owners)
                 yield [each[:10].tolist() for each in query.search(mask=mask, limit=fetched_count)]
-                yield query.full_score, query.scores(dense_ids[7::400]).tolist(), query.passages(47)[1].tolist()
+                yield query.full_score, query.scores(dense_ids[7::400]).tolist(), query.passages([47])[0][1].tolist()
 
     results = list(search_all(10))
     monkeypatch.setattr(selection, "CLAUSE_COST", 10**9)
@@ -675,7 +675,7 @@ def test_texts_with_passages_are_known(tmp_path: Path) -> None:
     long_text = "Amber is old. " * 100
     store = create_index(tmp_path, item(1, "Amber."), item(2, long_text), item(3, "Birch."))
     assert [store.traits.has_passages(dense) for dense in (0, 1, 2, 3, 99)] == [False, False, True, False, False]
-    assert len(store.query("amber", None).passages(2)[0]) > 1
+    assert len(store.query("amber", None).passages([2])[0][0]) > 1
     store.close()
     store = open_index(tmp_path)
     assert [store.traits.has_passages(dense) for dense in (1, 2, 3)] == [False, True, False]

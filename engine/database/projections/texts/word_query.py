@@ -369,16 +369,20 @@ class WordQuery:
             has_word[rows[passages], start + terms] = True
         return has_word[indexes]
 
-    def passages(self, dense: int) -> tuple[Spans, Scores]:
-        """Return the characters of each passage of a version (start and end) in order, and how well it matches; 0 for
-        no match."""
-        query = Selection(select_values("dense", [dense]), 1).add_scores(self._clauses if self._terms else [])
+    def passages(self, dense_ids: Sequence[int]) -> list[tuple[Spans, Scores]]:
+        """Return for each version the characters of its passages (start and end) in order, and how well each matches;
+        0 for no match."""
+        selection = Selection(select_values("dense", dense_ids), len(dense_ids))
+        query = selection.add_scores(self._clauses if self._terms else [])
         hits = find_documents(self._searcher, query, MAX_LISTED_DOCUMENTS)
         addresses = [address for _, address in hits]
-        spans = np.array([read_field(self._searcher, name, addresses) for name in ("start", "end")]).T
+        versions, starts, ends = (read_field(self._searcher, name, addresses) for name in ("dense", "start", "end"))
         scores = self._rescore(hits, addresses) if self._terms else np.zeros(len(hits), np.float32)
-        order = np.argsort(spans[:, 0])
-        return spans[order], scores[order]
+
+        order = np.argsort(starts)
+        spans = np.column_stack([starts, ends])
+        rows_by_version = (order[versions[order] == dense] for dense in dense_ids)
+        return [(spans[rows], scores[rows]) for rows in rows_by_version]
 
     @property
     def _is_small(self) -> bool:
