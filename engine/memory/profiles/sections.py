@@ -102,9 +102,6 @@ def choose_facts(candidates: Iterable[Candidate], limits: Limits) -> list[Choice
     """Return the facts of a profile, most important first: the essential ones, and then the others, each in turns
     between the sections. Any beginning of the list is therefore a shorter profile."""
     classified = [(candidate, *_place(candidate)) for candidate in candidates]
-    classified = [
-        each for each in classified if each[1] in (Section.CONSTRAINTS, Section.INSTRUCTIONS) or _is_clear(each[0])
-    ]
     counts: Counter[tuple[Section, bool]] = Counter()
     texts: set[str] = set()
     ranked: list[tuple[tuple[bool, int, int], Choice]] = []
@@ -112,6 +109,8 @@ def choose_facts(candidates: Iterable[Candidate], limits: Limits) -> list[Choice
         is_essential = priority < _Priority.OPTIONAL
         turn = counts[section, is_essential]
         if turn >= _max_lines(section, is_essential, limits):
+            continue
+        if section not in (Section.CONSTRAINTS, Section.INSTRUCTIONS) and not _is_clear(candidate):
             continue
         if (text := normalize_name(candidate.text_of("text"))) not in texts:
             texts.add(text)

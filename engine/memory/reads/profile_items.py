@@ -90,5 +90,5 @@ def find_statements_start(columns: Columns, owner: str, domain: str) -> int | No
     """Return the position from which the statements of an owner and domain are stored; None if they aren't yet."""
     versions, starts = columns.find_versions("owner", owner, columns.count), columns.state.get(STATEMENTS_STATE, {})
     is_in_domain = columns.column("domain")[versions] == DOMAINS.index(domain)
-    streams = np.unique(columns.column("stream")[versions[is_in_domain]])
-    return min((int(starts[stream]) for stream in streams.tolist() if stream in starts), default=None)
+    streams = columns.column("stream")[versions[is_in_domain]].tolist()
+    return min((int(starts[stream]) for stream in starts.keys() & streams), default=None)

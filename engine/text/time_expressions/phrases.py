@@ -75,9 +75,11 @@ class Phrase:
 
 def find_phrases(text: str, lower: str) -> Iterator[Phrase]:
     """Iterate over the time phrases of a text. `lower` is the same text in lower case."""
-    end = 0
+    end = tried = 0
     for cue in TIME_CUE.finditer(lower):
-        for word in _WORD_START.finditer(lower, max(end, cue.start() - _MAX_BEFORE_CUE), cue.end()):
+        start = max(end, tried, cue.start() - _MAX_BEFORE_CUE)
+        tried = cue.end()  # The words before one cue are often before the next too.
+        for word in _WORD_START.finditer(lower, start, tried):
             if word.start() >= end and (match := _PHRASE.match(lower, word.start())):
                 phrase = _create_phrase(match, text, lower)
                 if phrase and _has_doubtful_year(phrase, lower):
