@@ -12,6 +12,7 @@ from numpy.typing import NDArray
 
 from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.projections.vectors.projection import SENTENCES
+from engine.database.read.read_view import ReadView
 from engine.database.search.passages import find_passages
 from engine.database.search.ranking import MIN_BEST_RELEVANCE, MIN_RELEVANCE, Ranking
 from engine.database.search.signals import CALLERS_SIGNALS
@@ -25,7 +26,6 @@ from engine.memory.context.request import Request
 from engine.model.documents import is_section
 from engine.model.state import ItemState
 from engine.runtime.refusals import unwrap
-from engine.text.english import cues
 from engine.text.labels.labels import COLUMNS, LASTING, SUBJECT_COLUMNS, TASKS, Act, Ask, to_signal
 from engine.text.speakers import is_from_person
 
@@ -74,6 +74,25 @@ class Candidate:
     def is_close(self) -> bool:
         """Whether the sentence itself has much of the request's meaning or words."""
         return max(self.signals["meaning"], self.signals["words"]) >= _CLEAR_SIGNAL
+
+
+class _SignalRow(Mapping[str, float]):
+    """The signals of one sentence in the table of all. Few of them are ever read."""
+
+    __slots__ = ("_columns", "_values")
+
+    def __init__(self, columns: Mapping[str, int], values: _Values) -> None:
+        self._columns = columns
+        self._values = values
+
+    def __getitem__(self, name: str) -> float:
+        return self._values.item(self._columns[name])
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(self._columns)
+
+    def __len__(self) -> int:
+        return len(self._columns)
 
 
 def find_candidates(corpus: Corpus, request: Request, ranking: Ranking, history: History) -> list[Candidate]:
@@ -137,7 +156,8 @@ def _score_messages(
         )
     table = np.column_stack(list(signals.values()))
     scores = (table * [SENTENCE_WEIGHTS[name] for name in signals]).sum(axis=1)
-    named = (dict(zip(signals, values, strict=True)) for values in table.tolist())
+    columns = {name: column for column, name in enumerate(signals)}
+    named = (_SignalRow(columns, values) for values in table)
     yield from map(
         Candidate, sentences, scores.tolist(), is_relevant.tolist(), named, is_between_people.tolist(), strict=True
     )
@@ -177,7 +197,7 @@ def _find_messages(corpus: Corpus, request: Request, ranking: Ranking, history: 
         "task": needs[Ask.TASKS] * to_signal(history.read_probabilities(*TASKS)),
     }
     scores = np.sum([SENTENCE_WEIGHTS[name] * values for name, values in signals.items()], axis=0)
-    found.append(_take_best(corpus, history.rows["dense"][history.sort_rows(scores)[: count // 2]], count // 2))
+    found.append(_take_best(corpus, history.rows["dense"][history.sort_rows(scores, count // 2)], count // 2))
     return np.unique(np.concatenate(found))
 
 
@@ -185,29 +205,39 @@ def _take_best(corpus: Corpus, dense_ids: Numbers, count: int) -> Numbers:
     """Return the first `count` versions, or fewer if they are long. Of a reply, only one passage is read."""
     view = corpus.view
     lengths = [
-        min(len(view.catalog.text_of(item.kind, item.properties)), _MAX_SPOKEN_CHARACTERS)
-        if is_from_person(item)
-        else 0
+        min(_measure_text(view, item), _MAX_SPOKEN_CHARACTERS) if is_from_person(item) else 0
         for item in view.items(dense_ids[:count].tolist())
     ]
     return dense_ids[: min(count, np.searchsorted(np.cumsum(lengths), count * _CHARACTERS_PER_HIT) + 1)]
 
 
 def read_sentences(corpus: Corpus, items: Sequence[ItemState]) -> Iterator[Sentence]:
-    view, spans = corpus.view, []
+    view = corpus.view
+    long_items = [item for item in items if _is_read_in_part(view, item)]
+    passages = dict(
+        zip((item.dense for item in long_items), find_passages(view, corpus.query, long_items), strict=True)
+    )
+
+    spans = []
     for item in items:
-        span = 0, len(view.catalog.text_of(item.kind, item.properties))
-        if view.stores.texts.traits.has_passages(item.dense) and (
-            span[1] > _MAX_SPOKEN_CHARACTERS or not (is_from_person(item) or is_section(item))
-        ):
-            (passage,) = find_passages(view, corpus.query, [item])
-            span = (passage.start, passage.end) if passage else span
-        spans.append(span)
+        passage = passages.get(item.dense)
+        spans.append((passage.start, passage.end) if passage else (0, _measure_text(view, item)))
+
     messages = corpus.messages.read_around([(item, start) for item, (start, _) in zip(items, spans, strict=True)])
     for message, span in zip(messages, spans, strict=True):
         sentences = message.select(span)
         # A message of noise alone has a memory only if it answers a question.
         yield from [sentence for sentence in sentences if not sentence.is_noise] or sentences[:1]
+
+
+def _is_read_in_part(view: ReadView, item: ItemState) -> bool:
+    if not view.stores.texts.traits.has_passages(item.dense):
+        return False
+    return _measure_text(view, item) > _MAX_SPOKEN_CHARACTERS or not (is_from_person(item) or is_section(item))
+
+
+def _measure_text(view: ReadView, item: ItemState) -> int:
+    return len(view.catalog.text_of(item.kind, item.properties))
 
 
 class Hits:
@@ -279,7 +309,7 @@ def _read_form(sentence: Sentence) -> tuple[float, ...]:
     is_reply = bool(message.role) and not message.is_by_person
     is_not_meant = message.is_by_person and not sentence.is_meant
     return (
-        measure_length(len(sentence.text)), sentence.asks, sentence.has(cues.NUMBER), not message.item.stream,
+        measure_length(len(sentence.text)), sentence.asks, sentence.has_number, not message.item.stream,
         not sentence.is_prose, is_reply, is_not_meant, sentence.is_about_speaker,
     )  # fmt: skip
 

@@ -67,6 +67,11 @@ class Corpus:
             self.read_vectors([sentence])
         return self._vectors[sentence]
 
+    def load_vectors(self, sentences: Sequence[Sentence]) -> None:
+        """Read at once those that `read_vector` doesn't have yet."""
+        if missing := [each for each in sentences if each not in self._vectors]:
+            self.read_vectors(missing)
+
     def read_vectors(self, sentences: Sequence[Sentence]) -> UnitVectors:
         places = np.array([(each.message.item.dense, each.message.offset + each.start) for each in sentences])
         vectors = self.read_vectors_at(places[:, 0], places[:, 1])

@@ -6,13 +6,16 @@ the newest memories, and of older ones those that the stores find for the labels
 
 from collections.abc import Iterable, Iterator, Sequence
 from functools import cache, cached_property
+from typing import NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
 
+from engine.database.projections.columns.end_index import concatenate_ranges
 from engine.database.projections.columns.version_columns import Mask, Numbers
 from engine.database.projections.vectors.nearest import UnitVectors
 from engine.database.projections.vectors.projection import SENTENCES
+from engine.database.projections.vectors.sentence_vectors import SentenceVectors
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.messages import Sentence
 from engine.memory.context.sentence_table import hash_term, read_table
@@ -33,18 +36,18 @@ class Histories:
     search's `hits`."""
 
     def __init__(self, corpus: Corpus, labels: Sequence[Label] = (), hits: Numbers = _NO_HITS) -> None:
-        self._corpus, self._labels, self._hits = corpus, labels, hits
+        self.corpus = corpus
+        self._labels = labels
+        self._hits = hits
         self._histories: dict[str, History] = {}
 
     def read(self, owner: str) -> History:
         if owner not in self._histories:
-            corpus = self._corpus
+            corpus = self.corpus
             dense_ids = corpus.select_memories(corpus.view.scope.list_versions(corpus.keep), owner)
             newest = self._select_newest(owner, dense_ids)
             if len(newest) < len(dense_ids):
-                older = np.zeros(len(corpus.keep), np.bool_)
-                older[dense_ids[: -len(newest)]] = True
-                found = (each for label in self._labels for each in self._search(label, older))
+                found = (self._find_labelled(label, dense_ids[: -len(newest)]) for label in self._labels)
                 hits = corpus.select_memories(self._hits, owner)
                 dense_ids = np.unique(np.concatenate([newest, hits, *found]))
             self._histories[owner] = History(corpus, owner, corpus.select(dense_ids))
@@ -55,17 +58,32 @@ class Histories:
         # After an upgrade, their sentences must be analysed again, so no more are read than needed.
         for count in (*range(_NEWEST_STEP, min(len(dense_ids), NEWEST_MEMORIES), _NEWEST_STEP), NEWEST_MEMORIES):
             newest = dense_ids[-count:]
-            sentences = read_table(self._corpus, owner, self._corpus.select(newest)).rows["dense"]
+            sentences = read_table(self.corpus, owner, self.corpus.select(newest)).rows["dense"]
             sentences = sentences[np.isin(sentences, newest)]
             if len(sentences) > _NEWEST_SENTENCES:
                 first = int(np.sort(sentences)[-_NEWEST_SENTENCES])
                 return newest[newest >= first]
         return newest
 
+    def _find_labelled(self, label: Label, dense_ids: Numbers) -> Numbers:
+        """Return those of the versions that are likeliest to have a label. An agent's requests keep to a few subjects,
+        so the result is cached until an item is written, which changes the weights of words."""
+        view = self.corpus.view
+        reader = self.corpus.messages
+        key = "labelled", label, hash(dense_ids.tobytes()), view.scope.principal, view.scope.count, reader.vector_state
+        if isinstance(cached := view.item_cache.find_analysis(key), np.ndarray):
+            return cached
+
+        mask = np.zeros(len(self.corpus.keep), np.bool_)
+        mask[dense_ids] = True
+        labelled = np.concatenate(list(self._search(label, mask)))
+        view.item_cache.add_analysis(key, labelled, labelled.nbytes, reader.erasure_count)
+        return labelled
+
     def _search(self, label: Label, mask: Mask) -> Iterator[Numbers]:
         """Yield the memories that are likeliest to have a label. The classifier is linear, so its weights are a
         query for each store."""
-        view, reader = self._corpus.view, self._corpus.messages
+        view, reader = self.corpus.view, self.corpus.messages
         yield view.word_query(_find_words(label)).search(mask=mask, limit=_OLDER_MEMORIES)[0]
         if reader.classifier:
             direction = reader.classifier.find_direction(label)
@@ -82,13 +100,22 @@ def _find_words(label: Label) -> str:
     return " ".join(load_word_classifier().find_words(label, _LABEL_WORDS))
 
 
+class TermMatches(NamedTuple):
+    """For each occurrence of some terms: the number of the term, the row of the sentence, and whether it is a name."""
+
+    terms: Numbers
+    rows: Numbers
+    is_name: Mask
+
+
 class History:
     """The sentences of some memories of an owner. Each array has one entry for each sentence."""
 
     def __init__(self, corpus: Corpus, owner: str, dense_ids: Numbers) -> None:
-        self.corpus, self._table = corpus, read_table(corpus, owner, dense_ids)
-        self._is_wanted = np.isin(self._table.rows["dense"], dense_ids)
-        self.rows, self._labels = self._table.rows[self._is_wanted], self._table.labels[self._is_wanted]
+        self.corpus = corpus
+        self._table = read_table(corpus, owner, dense_ids)
+        self._table_rows = np.flatnonzero(np.isin(self._table.rows["dense"], dense_ids))
+        self.rows = self._table.rows.take(self._table_rows)
 
     def read_column(self, name: str) -> NDArray[np.int64]:
         """Return a column of the sentences' versions, such as `valid_from`."""
@@ -97,24 +124,30 @@ class History:
 
     def read_probabilities(self, *labels: Act | Subject) -> Probabilities:
         """Return the probability of the likeliest of these labels."""
-        probabilities: Probabilities = self._labels[:, [COLUMNS[each] for each in labels]].max(axis=1)
-        return probabilities
+        return self._read_likeliest(self._table.labels, labels)
 
     def read_annotations(self, *acts: Act) -> Probabilities:
         """Return the probability of the likeliest of these acts in a sentence's conversation, by its annotation."""
-        probabilities: Probabilities = self._table.acts[:, [COLUMNS[each] for each in acts]].max(axis=1)[
-            self._is_wanted
-        ]
+        return self._read_likeliest(self._table.acts, acts)
+
+    def _read_likeliest(self, table: Probabilities, labels: Sequence[Act | Subject]) -> Probabilities:
+        probabilities: Probabilities = table[[COLUMNS[each] for each in labels]].max(axis=0)[self._table_rows]
         return probabilities
 
     def match_subjects(self, labels: Labels) -> Probabilities:
         """Return what `Labels.match_subjects` does."""
-        matches: Probabilities = np.minimum(self._labels[:, SUBJECT_COLUMNS] @ labels.subjects, 1)
+        matches: Probabilities = np.minimum(labels.subjects @ self._subjects, 1)
         return matches
 
     @cached_property
-    def vectors(self) -> UnitVectors:
-        return self.corpus.read_vectors_at(self.rows["dense"], self.rows["start"])
+    def _subjects(self) -> Probabilities:
+        return self._table.labels[SUBJECT_COLUMNS].take(self._table_rows, axis=1)
+
+    @cached_property
+    def vectors(self) -> SentenceVectors:
+        corpus = self.corpus
+        store = corpus.view.stores.vectors
+        return store.locate_sentences(corpus.query.model, corpus.width, self.rows["dense"], self.rows["start"])
 
     @cached_property
     def request_matches(self) -> UnitVectors:
@@ -122,21 +155,33 @@ class History:
         query = self.corpus.query.vector
         if query is None:
             return np.zeros(len(self.rows), np.float32)
-        return self.corpus.calibration.convert_matches(self.vectors @ query)
+        return self.corpus.calibration.convert_matches(self.vectors.multiply(query))
 
-    def find_terms(self, terms: Sequence[str]) -> Iterator[tuple[str, Numbers, NDArray[np.bool_]]]:
+    def match_terms(self, terms: Sequence[str]) -> TermMatches:
+        table = self._table
+        hashes = np.array([hash_term(term) for term in terms], np.int64)
+        firsts = table.hashes.searchsorted(hashes)
+        ends = table.hashes.searchsorted(hashes, "right")
+
+        entries = concatenate_ranges(firsts, ends)
+        rows = self._own_rows.take(table.term_rows.take(entries))
+        numbers = np.arange(len(terms)).repeat(ends - firsts)
+        is_wanted = rows >= 0
+        return TermMatches(numbers[is_wanted], rows[is_wanted], table.is_name.take(entries[is_wanted]))
+
+    def find_terms(self, terms: Sequence[str]) -> Iterator[tuple[str, Numbers, Mask]]:
         """Yield those of the terms that some sentence has, each with these rows, and whether it is a name there."""
-        table, hashes = self._table, np.array([hash_term(term) for term in terms], np.int64)
-        firsts, ends = table.hashes.searchsorted(hashes).tolist(), table.hashes.searchsorted(hashes, "right").tolist()
-        for term, first, end in zip(terms, firsts, ends, strict=True):
-            rows = table.term_rows[first:end]
-            if (is_wanted := self._is_wanted[rows]).any():
-                yield term, self._own_rows[rows[is_wanted]], table.is_name[first:end][is_wanted]
+        matches = self.match_terms(terms)
+        for number, term in enumerate(terms):
+            if (is_term := matches.terms == number).any():
+                yield term, matches.rows[is_term], matches.is_name[is_term]
 
     @cached_property
     def _own_rows(self) -> Numbers:
-        """For each wanted row of the table, that of this history."""
-        return np.cumsum(self._is_wanted) - 1
+        """For each row of the table, that of this history, or -1."""
+        rows = np.full(len(self._table.rows), -1)
+        rows[self._table_rows] = np.arange(len(self.rows))
+        return rows
 
     def read_sentences(self, rows: Iterable[int]) -> list[Sentence | None]:
         """Return the sentences of these rows; None for one in another part of a long text than the context has read."""
@@ -147,7 +192,12 @@ class History:
             for message, (_, start) in zip(self.corpus.messages.read_around(places), places, strict=True)
         ]
 
-    def sort_rows(self, scores: NDArray[np.floating]) -> Numbers:
-        """Return the rows with the highest scores first, and among equal ones the newest."""
-        keys = self.rows["start"], self.read_column("root"), self.read_column("valid_from"), scores.round(3)
-        return np.lexsort(keys)[::-1]
+    def sort_rows(self, scores: NDArray[np.floating], limit: int | None = None) -> Numbers:
+        """Return up to `limit` rows, those with the highest scores first, and among equal ones the newest."""
+        scores = scores.round(3)
+        lowest = np.partition(scores, -limit)[-limit] if limit and limit < len(scores) else -np.inf
+        rows = np.flatnonzero(scores >= lowest)
+
+        keys = self.rows["start"], self.read_column("root"), self.read_column("valid_from"), scores
+        best_first: Numbers = rows[np.lexsort([key[rows] for key in keys])[::-1]]
+        return best_first[:limit]

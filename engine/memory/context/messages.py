@@ -31,6 +31,7 @@ from engine.model.documents import (
 from engine.model.state import ItemState
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
 from engine.text.annotation import LIKELY, SURELY_MATERIAL, Attribution, read_annotation
+from engine.text.english import cues
 from engine.text.english.grammar import FIRST_PERSON
 from engine.text.event_attachments import DESCRIPTION, TRANSCRIPTION, UNREAD, read_reading_category
 from engine.text.headings import clean_heading
@@ -53,8 +54,11 @@ _BYTES_PER_CHARACTER = 50
 """Memory of a message with all that is known about its sentences."""
 _MAX_STORED_CHARACTERS = 8_000
 """Of a longer message, a read analyses only what it needs."""
-_STORED_FLAGS = ("is_noise", "is_prose", "is_in_own_words", "has_pasted_words", "is_sincere", "is_meant")
-_FLAGS_OF_REPLIES = 2
+_STORED_FLAGS = (
+    "is_noise", "is_prose", "asks", "has_number",
+    "is_in_own_words", "has_pasted_words", "is_sincere", "is_meant", "is_about_speaker", "may_open_fiction",
+)  # fmt: skip
+_FLAGS_OF_REPLIES = 4
 """The others are asked only of what people say."""
 _ASK_COLUMNS = np.array([COLUMNS[ask] for ask in Ask])
 _NAME = re.compile(r"(?<=[\w,] )[A-Z][\w-]{2,}")
@@ -114,26 +118,32 @@ class Message(AnnotatedText):
 
     def dump_analysis(self) -> bytes:
         """Return what takes time to compute about the sentences: a line of JSON, and the probabilities of labels."""
-        flags = _STORED_FLAGS if self.is_by_person else _STORED_FLAGS[:_FLAGS_OF_REPLIES]
-        rows = [
-            (
-                each.start, each.end, each.text == self.text[each.start : each.end], " ".join(each.ordered_terms),
-                " ".join(each.names), [int(getattr(each, flag)) for flag in flags],
-            )
-            for each in self.sentences
-        ]  # fmt: skip
+        rows = [self._dump_sentence(each) for each in self.sentences]
         return b"".join([orjson.dumps(rows), b"\n", *(each.labels.probabilities.tobytes() for each in self.sentences)])
+
+    def _dump_sentence(self, sentence: Sentence) -> tuple[object, ...]:
+        is_clean = sentence.text == self.text[sentence.start : sentence.end]
+        names = _STORED_FLAGS if self.is_by_person else _STORED_FLAGS[:_FLAGS_OF_REPLIES]
+        flags = [int(getattr(sentence, name)) for name in names]
+        may_be_retracted = not self.is_by_person or sentence.retraction is not None
+        terms = " ".join(sentence.ordered_terms)
+        return sentence.start, sentence.end, is_clean, terms, " ".join(sentence.names), flags, may_be_retracted
 
     def load_analysis(self, content: bytes) -> None:
         """Take the sentences from a result of `dump_analysis`."""
         rows, _, numbers = content.partition(b"\n")
-        self.sentences, probabilities = [], np.frombuffer(numbers, np.float32).reshape(-1, len(LABELS))
-        for number, (start, end, is_clean, terms, names, flags) in enumerate(orjson.loads(rows)):
+        probabilities = np.frombuffer(numbers, np.float32).reshape(-1, len(LABELS))
+
+        self.sentences = []
+        for number, (start, end, is_clean, terms, names, flags, may_be_retracted) in enumerate(orjson.loads(rows)):
             each = Sentence(self, number, start, end, self.text[start:end] if is_clean else self.excerpt(start, end))
             each.labels = Labels(probabilities[number])
             each.ordered_terms = terms.split()
+            each.terms = frozenset(each.ordered_terms)
             each.names = frozenset(names.split())
             vars(each).update(zip(_STORED_FLAGS, map(bool, flags), strict=False))
+            if not may_be_retracted:
+                each.retraction = None
             self.sentences.append(each)
 
     def select(self, span: Span) -> list[Sentence]:
@@ -178,14 +188,22 @@ class Sentence(AnnotatedSentence):
 
     message: Message
 
-    def __post_init__(self) -> None:
-        self.lower = self.text.lower().replace("’", "'")
-        self._cues: dict[int, bool] = {}
+    @cached_property
+    def lower(self) -> str:
+        return self.text.lower().replace("’", "'")
+
+    @cached_property
+    def _cues(self) -> dict[int, bool]:
+        return {}
 
     def has(self, cue: re.Pattern[str]) -> bool:
         if (has_cue := self._cues.get(id(cue))) is None:
             has_cue = self._cues[id(cue)] = cue.search(self.lower) is not None
         return has_cue
+
+    @cached_property
+    def has_number(self) -> bool:
+        return self.has(cues.NUMBER)
 
     @cached_property
     def visible_text(self) -> str:
@@ -265,20 +283,7 @@ def name_labels(sentences: Iterable[Sentence]) -> dict[str, float]:
 
 def read_sentence_vectors(view: ReadView, model: str, width: int, dense_ids: Numbers, starts: Numbers) -> UnitVectors:
     """Return the vector of the sentence at a character of each version, or else that of its passage, or zeros."""
-    vectors, missing = np.zeros((len(starts), width), np.float32), np.arange(len(starts))
-    for suffix in (SENTENCES, ""):
-        versions = np.unique(dense_ids[missing])
-        rows = view.stores.vectors.passage_rows(model + suffix, width, versions)
-        if not len(rows.starts):
-            continue
-        # A version and a character as one number, so that one search finds the last passage before each.
-        stored, wanted = versions[rows.indexes] << 32 | rows.starts, dense_ids[missing] << 32 | starts[missing]
-        order = np.argsort(stored)
-        found = order[np.searchsorted(stored, wanted, "right", order) - 1]
-        is_found = stored[found] == wanted if suffix else versions[rows.indexes[found]] == dense_ids[missing]
-        vectors[missing[is_found]] = rows.vectors[found[is_found]]
-        missing = missing[~is_found]
-    return vectors
+    return view.stores.vectors.locate_sentences(model, width, dense_ids, starts).read()
 
 
 class MessageReader:
@@ -355,18 +360,21 @@ class MessageReader:
         start, end = max(0, min(character, len(text)) - reach), character + reach
         header_size = len(text) - len(read_body(item)) if is_section(item) else 0
         start = max(start, header_size)
-        # The memories of the first release have their role only in their event.
-        has_speaker = not item.stream or "role" in item.properties or "author" in item.properties
-        source = item if has_speaker else read_events(self._view, [item])[0]
-        role = str(source.properties.get("role") or "")
         return Message(
             item,
-            role,
+            read_message_role(self._view, item),
             text[start:end],
             start,
             is_cut=start > header_size or end < len(text),
             head=text[:start][:_HEAD_CHARACTERS],
         )
+
+
+def read_message_role(view: ReadView, item: ItemState) -> str:
+    """Return the role of whoever said it. The memories of the first release have that only in their event."""
+    has_speaker = not item.stream or "role" in item.properties or "author" in item.properties
+    source = item if has_speaker else read_events(view, [item])[0]
+    return str(source.properties.get("role") or "")
 
 
 def label_sentences(view: ReadView, item: ItemState) -> list[tuple[str, dict[str, float]]]:

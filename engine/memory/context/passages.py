@@ -5,9 +5,10 @@ and a context can quote that whole.
 """
 
 import math
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
+from itertools import pairwise
 
 import numpy as np
 from numpy.typing import NDArray
@@ -81,17 +82,19 @@ def read_passage_signals(
     shares = corpus.words.word_shares
     weights = corpus.words.word_weights
     request_phrases = find_phrases(corpus.query.words)
+    request_terms = frozenset(shares)
     table = []
     for passage in numbers:
-        terms = {term for sentence in passage.sentences for term in sentence.terms & shares.keys()}
-        phrases = (sentence.phrases & request_phrases for sentence in passage.sentences if len(terms) > 1)
-        phrase_terms = {term for pairs in phrases for pair in pairs for term in pair}
+        matches = [sentence for sentence in passage.sentences if not request_terms.isdisjoint(sentence.terms)]
+        terms = {term for sentence in matches for term in sentence.terms & request_terms}
+        pairs = (pair for sentence in matches if len(terms) > 1 for pair in pairwise(sentence.ordered_terms))
+        phrase_terms = {term for pair in request_phrases.intersection(pairs) for term in pair}
         table.append(
             (
                 _add_values(shares, terms),
                 _add_values(weights, terms) / _FULL_WEIGHT,
-                _add_values(weights, phrase_terms) / _FULL_WEIGHT,
-                _add_values(shares, passage.sentences[0].message.terms),
+                _add_values(weights, phrase_terms & request_terms) / _FULL_WEIGHT,
+                _add_values(shares, passage.sentences[0].message.terms & request_terms),
                 measure_length(passage.length),
             )
         )
@@ -107,8 +110,8 @@ def read_passage_signals(
     }
 
 
-def _add_values(values: Mapping[str, float], terms: frozenset[str] | set[str]) -> float:
-    return math.fsum(values[term] for term in terms & values.keys())
+def _add_values(values: Mapping[str, float], terms: Iterable[str]) -> float:
+    return math.fsum(map(values.__getitem__, terms))
 
 
 def _match_meanings(corpus: Corpus, sentences: Sequence[Sentence], rows: NDArray[np.int64]) -> NDArray[np.float64]:

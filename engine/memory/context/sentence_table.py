@@ -40,8 +40,8 @@ _MAX_CACHED_MEMORIES, _BATCH_MEMORIES = 10_000, 100
 
 @dataclass(frozen=True, slots=True)
 class SentenceTable:
-    """The sentences of the versions `dense_ids`, the probabilities of their acts and subjects in the shape (sentences,
-    labels), those of the acts in their annotations, and the sorted `hashes` of their terms, each with its row and
+    """The sentences of the versions `dense_ids`, the probabilities of their acts and subjects in the shape (labels,
+    sentences), those of the acts in their annotations, and the sorted `hashes` of their terms, each with its row and
     whether it is a name there. `vector_state` is that of the reader that labelled them."""
 
     dense_ids: Numbers
@@ -57,8 +57,8 @@ class SentenceTable:
 _EMPTY = SentenceTable(
     np.empty(0, np.int64),
     np.empty(0, _ROW),
-    np.empty((0, SUBJECT_COLUMNS.stop), np.float32),
-    np.empty((0, len(Act)), np.float32),
+    np.empty((SUBJECT_COLUMNS.stop, 0), np.float32),
+    np.empty((len(Act), 0), np.float32),
     np.empty(0, np.int64),
     np.empty(0, np.int32),
     np.empty(0, np.bool_),
@@ -84,8 +84,8 @@ def read_table(corpus: Corpus, owner: str, dense_ids: Numbers) -> SentenceTable:
     table = SentenceTable(
         np.concatenate([table.dense_ids, missing]),
         np.concatenate([table.rows, new["row"]]),
-        np.vstack([table.labels, new["labels"]]),
-        np.vstack([table.acts, new["acts"]]),
+        np.hstack([table.labels, np.ascontiguousarray(new["labels"].T)]),
+        np.hstack([table.acts, np.ascontiguousarray(new["acts"].T)]),
         np.insert(table.hashes, places, terms["hash"]),
         np.insert(table.term_rows, places, term_rows[order]),
         np.insert(table.is_name, places, terms["is_name"]),
@@ -146,7 +146,7 @@ def _create_row(sentence: Sentence) -> tuple[object, ...]:
     message = sentence.message
     opening = cues.PERSON_PRONOUN.match(sentence.lower) if sentence.number == 0 or message.is_short else None
     start, pronoun = message.offset + sentence.start, opening[1] if opening else ""
-    return message.item.dense, start, len(sentence.terms), sentence.has(cues.NUMBER), sentence.is_question, pronoun
+    return message.item.dense, start, len(sentence.terms), sentence.has_number, sentence.is_question, pronoun
 
 
 def _read_labels(sentence: Sentence) -> NDArray[np.float32]:

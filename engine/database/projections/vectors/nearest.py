@@ -65,7 +65,7 @@ class PackedRows:
 type VectorRows = UnitVectors | PackedRows
 
 
-def _multiply(vectors: VectorRows, rows: slice | Offsets, queries: UnitVectors) -> Scores:
+def multiply_rows(vectors: VectorRows, rows: slice | Offsets, queries: UnitVectors) -> Scores:
     return vectors.multiply(rows, queries) if isinstance(vectors, PackedRows) else vectors[rows] @ queries
 
 
@@ -156,12 +156,12 @@ def find_nearest(dense_ids: DenseIds, rows: VectorRows, query: Query, offsets: O
         return rank_hits(dense_ids[offsets], exact_cosines(rows, offsets, query), limit)
     first, end = offsets[0], offsets[-1] + 1
     if 4 * len(offsets) > end - first:
-        rough = _multiply(rows, slice(first, end), single_precision)[offsets - first]
+        rough = multiply_rows(rows, slice(first, end), single_precision)[offsets - first]
     else:
         rough = np.empty(len(offsets), np.float32)
         for start in range(0, len(offsets), _ROWS_PER_PRODUCT):
             chunk = slice(start, start + _ROWS_PER_PRODUCT)
-            rough[chunk] = _multiply(rows, offsets[chunk], single_precision)
+            rough[chunk] = multiply_rows(rows, offsets[chunk], single_precision)
     offsets = offsets[rough >= _lowest_score(dense_ids[offsets], rough, limit) - _MAX_ROUNDING_ERROR]
     return rank_hits(dense_ids[offsets], exact_cosines(rows, offsets, query), limit)
 
@@ -174,7 +174,7 @@ def find_similar(
     candidates: list[list[tuple[Offsets, Scores]]] = [[] for _ in queries]
     for start in range(0, len(offsets), _ROWS_PER_BLOCK):
         block = offsets[start : start + _ROWS_PER_BLOCK]
-        rough = _multiply(rows, block, queries.T)
+        rough = multiply_rows(rows, block, queries.T)
         is_similar = rough > min_cosine - _MAX_ROUNDING_ERROR
         for number in np.flatnonzero(is_similar.any(axis=0)).tolist():
             candidates[number].append((block[is_similar[:, number]], rough[is_similar[:, number], number]))

@@ -40,6 +40,7 @@ from engine.database.projections.vectors.nearest import (
     merge_hits,
     merge_similar,
 )
+from engine.database.projections.vectors.sentence_vectors import SentenceVectors
 from engine.database.projections.vectors.snapshot import ALL_ROWS, PassageRows, SearchPlan, SpaceSnapshot
 from engine.database.projections.vectors.space import Space
 from engine.database.projections.vectors.vector_file import EARLIER_FORMATS, FORMAT, FileState
@@ -411,6 +412,12 @@ class VectorIndex(Projection):
         if not parts:
             return PassageRows(np.empty(0, np.intp), np.empty(0, np.intp), np.empty((0, width), np.float32))
         return parts[0] if len(parts) == 1 else PassageRows(*map(np.concatenate, zip(*parts, strict=True)))
+
+    def locate_sentences(self, model: str, width: int, dense_ids: DenseIds, starts: Offsets) -> SentenceVectors:
+        """Return the vectors of the sentences that begin at a character of each version."""
+        sentence_spaces = [space.snapshot for space in self._combined_spaces(model + SENTENCES, width)]
+        passage_spaces = [space.snapshot for space in self._combined_spaces(model, width)]
+        return SentenceVectors(sentence_spaces, passage_spaces, width, dense_ids, starts)
 
     def dump(self) -> list[tuple[int, str, bytes]]:
         """Return dense id, model and bytes of every row, sorted. Tests compare a store with its rebuilt copy by it."""

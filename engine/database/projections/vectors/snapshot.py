@@ -28,6 +28,7 @@ from engine.database.projections.vectors.nearest import (
     mean_direction,
     merge_hits,
     merge_similar,
+    multiply_rows,
 )
 from engine.database.projections.vectors.vector_file import VectorFile
 
@@ -196,7 +197,32 @@ class SpaceSnapshot:
 
     def read_passage_rows(self, dense_ids: DenseIds) -> PassageRows:
         offsets, indexes = self._locate(dense_ids)
-        return PassageRows(indexes, self.passages[offsets, 1].astype(np.intp), self._row_vectors(offsets))
+        return PassageRows(indexes, self.passages[offsets, 1].astype(np.intp), self.read_row_vectors(offsets))
+
+    def locate_characters(self, dense_ids: DenseIds, starts: Offsets, *, is_exact: bool) -> Offsets:
+        """Return the offset of the passage that has a character of each version, or -1. If `is_exact`, the passage
+        must begin there."""
+        offsets, _ = self._locate(np.unique(dense_ids))
+        if not len(offsets):
+            return np.full(len(starts), -1)
+
+        # A version and a character as one number, so that one search finds the last passage before each.
+        stored = self.dense_ids[offsets] << 32 | self.passages[offsets, 1]
+        wanted = dense_ids << 32 | starts
+        order = np.argsort(stored, kind="stable")
+        nearest = order[stored[order].searchsorted(wanted, "right") - 1]
+
+        is_found = stored[nearest] == wanted if is_exact else stored[nearest] >> 32 == dense_ids
+        return np.where(is_found, offsets[nearest], -1)
+
+    def multiply_rows(self, offsets: Offsets, query: UnitVectors) -> Scores:
+        """Return the products of the rows at these offsets with a query, in single precision."""
+        products = np.empty(len(offsets), np.float32)
+        in_memory = offsets >= self.disk_count
+        products[in_memory] = multiply_rows(self.vectors, offsets[in_memory] - self.disk_count, query)
+        if len(stored := offsets[~in_memory]):
+            products[~in_memory] = multiply_rows(self.file.read(stored, self.dense_ids), stored, query)
+        return products
 
     def read_vectors(self, dense_ids: DenseIds, query: Query | None, width: int) -> UnitVectors:
         """Return the vector of each version; zeros for those without one. Versions may repeat."""
@@ -205,7 +231,7 @@ class SpaceSnapshot:
         versions, indexes = np.unique(dense_ids, return_inverse=True)
         rows = np.zeros((len(versions), width), np.float32)
         offsets, owners = self._locate(versions) if query is None else self._locate_nearest(query, versions)
-        vectors = self._row_vectors(offsets)
+        vectors = self.read_row_vectors(offsets)
         rows[owners] = vectors
         for owner in np.flatnonzero(np.bincount(owners) > 1).tolist():
             rows[owner] = mean_direction(vectors[owners == owner])
@@ -222,11 +248,11 @@ class SpaceSnapshot:
         has_passages = self.passages[np.minimum(offsets + 1, last), 0] > 0
         if (has_passages & ~is_missing).any():
             return None
-        rows = self._row_vectors(offsets)
+        rows = self.read_row_vectors(offsets)
         rows[is_missing] = 0
         return rows
 
-    def _row_vectors(self, offsets: Offsets) -> UnitVectors:
+    def read_row_vectors(self, offsets: Offsets) -> UnitVectors:
         in_memory = offsets >= self.disk_count
         if in_memory.all():
             return self.vectors[offsets - self.disk_count]
@@ -242,4 +268,4 @@ class SpaceSnapshot:
             offsets = self._select_rows(None, 0, len(self.dense_ids))
         for start in range(0, len(offsets), ROWS_PER_BATCH):
             batch = offsets[start : start + ROWS_PER_BATCH]
-            yield batch, self._row_vectors(batch)
+            yield batch, self.read_row_vectors(batch)
