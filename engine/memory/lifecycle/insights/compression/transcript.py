@@ -10,10 +10,12 @@ from engine.database.read.read_view import ReadView
 from engine.database.search.passages import NO_PASSAGE_QUERY
 from engine.memory.context.changes import locate_passage
 from engine.memory.context.corpus import Corpus
-from engine.memory.context.messages import Message, Sentence
+from engine.memory.context.messages import Message, Sentence, read_message_role
 from engine.memory.lifecycle.insights.compression.episodes import Episode
 from engine.memory.lifecycle.insights.compression.log_lines import MIN_LOG_LINES, is_long_log, shorten_log
+from engine.model.documents import is_section
 from engine.model.local_time import to_local, utc_offset
+from engine.model.state import ItemState
 from engine.text.roles import read_role
 from memql.text.cleaning import clean_message
 
@@ -66,19 +68,17 @@ class Transcript:
     @cached_property
     def logs(self) -> Mapping[Message, str]:
         """The whole texts of long logs and of the results of tools; none if they are too little to compress."""
-        items = self._view.items(self._episode.memories)
-        all_lines = sum(len(str(item.properties["text"]).splitlines()) for item in items)
-        if len(items) < _MIN_TOOL_RESULTS and all_lines < MIN_LOG_LINES:
-            return {}
-
-        texts = {
-            message: clean_message(text).text
-            for message in self.messages
-            if not message.is_section
-            if is_long_log(text := str(message.item.properties["text"])) or read_role(message.role) == "tool"
-        }
+        items = filter(self._is_log, self._view.items(self._episode.memories))
+        texts = {item.dense: clean_message(str(item.properties["text"])).text for item in items}
         line_count = sum(len(text.splitlines()) for text in texts.values())
-        return texts if len(texts) >= _MIN_TOOL_RESULTS or line_count >= MIN_LOG_LINES else {}
+        if len(texts) < _MIN_TOOL_RESULTS and line_count < MIN_LOG_LINES:
+            return {}
+        return {message: texts[message.item.dense] for message in self.messages if message.item.dense in texts}
+
+    def _is_log(self, item: ItemState) -> bool:
+        if is_section(item):
+            return False
+        return is_long_log(str(item.properties["text"])) or read_role(read_message_role(self._view, item)) == "tool"
 
     @property
     def days(self) -> str:
