@@ -10,10 +10,12 @@ from engine.database.read.read_view import ReadView
 from engine.database.search.passages import NO_PASSAGE_QUERY
 from engine.memory.context.changes import locate_passage
 from engine.memory.context.corpus import Corpus
-from engine.memory.context.messages import Message, Sentence
+from engine.memory.context.messages import Message, Sentence, read_message_role
 from engine.memory.lifecycle.insights.compression.episodes import Episode
 from engine.memory.lifecycle.insights.compression.log_lines import MIN_LOG_LINES, is_long_log, shorten_log
+from engine.model.documents import is_section
 from engine.model.local_time import to_local, utc_offset
+from engine.model.state import ItemState
 from engine.text.roles import read_role
 from memql.text.cleaning import clean_message
 
@@ -27,22 +29,34 @@ class Transcript:
     """The messages of an episode, in the order in which they were said."""
 
     def __init__(self, view: ReadView, episode: Episode) -> None:
-        keep = np.zeros(view.scope.count, np.bool_)
-        keep[episode.memories] = True
+        self._view = view
         self._episode = episode
-        self.corpus = Corpus(view, keep, NO_PASSAGE_QUERY)
-        self.messages = sorted(self.corpus.messages.read(episode.memories), key=lambda message: message.order)
+
+    @cached_property
+    def corpus(self) -> Corpus:
+        keep = np.zeros(self._view.scope.count, np.bool_)
+        keep[self._episode.memories] = True
+        return Corpus(self._view, keep, NO_PASSAGE_QUERY)
+
+    @cached_property
+    def messages(self) -> list[Message]:
+        """They are read late: each start looks at all episodes without a summary, and most are too short for one."""
+        return sorted(self.corpus.messages.read(self._episode.memories), key=lambda message: message.order)
 
     @property
     def is_conversation(self) -> bool:
         """Whether enough was said for a summary."""
+        min_messages = self._view.limits.summary_messages
+        if len(self._episode.memories) < min_messages:
+            return False
+
         sizes = [len(message.text) for message in self.messages if not (message in self.logs or message.is_section)]
-        return len(sizes) >= self.corpus.view.limits.summary_messages and sum(sizes) >= _MIN_CHARACTERS
+        return len(sizes) >= min_messages and sum(sizes) >= _MIN_CHARACTERS
 
     @cached_property
     def outdated(self) -> set[Sentence]:
         """The sentences that told facts which no longer hold, or may not."""
-        view = self.corpus.view
+        view = self._view
         return {
             sentence
             for message in self.messages
@@ -54,14 +68,17 @@ class Transcript:
     @cached_property
     def logs(self) -> Mapping[Message, str]:
         """The whole texts of long logs and of the results of tools; none if they are too little to compress."""
-        texts = {
-            message: clean_message(text).text
-            for message in self.messages
-            if not message.is_section
-            if is_long_log(text := str(message.item.properties["text"])) or read_role(message.role) == "tool"
-        }
+        items = filter(self._is_log, self._view.items(self._episode.memories))
+        texts = {item.dense: clean_message(str(item.properties["text"])).text for item in items}
         line_count = sum(len(text.splitlines()) for text in texts.values())
-        return texts if len(texts) >= _MIN_TOOL_RESULTS or line_count >= MIN_LOG_LINES else {}
+        if len(texts) < _MIN_TOOL_RESULTS and line_count < MIN_LOG_LINES:
+            return {}
+        return {message: texts[message.item.dense] for message in self.messages if message.item.dense in texts}
+
+    def _is_log(self, item: ItemState) -> bool:
+        if is_section(item):
+            return False
+        return is_long_log(str(item.properties["text"])) or read_role(read_message_role(self._view, item)) == "tool"
 
     @property
     def days(self) -> str:
