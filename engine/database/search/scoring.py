@@ -30,11 +30,12 @@ from engine.database.search.signals import Background, SearchSignal, Vector
 from engine.database.search.weights import SEARCH_WEIGHTS, SECTION_SEARCH_WEIGHTS
 from engine.embedding.calibration import REFERENCE
 from engine.runtime.refusals import RefusedError, unwrap
-from engine.text.time_expressions import TimeSpan
 from memql.types.plain_nodes import PLAIN_KIND
 
 MAX_WORD_MATCHES = 200
 """Word matches that count, as hits and as neighbours. Lower ones have almost no score."""
+_MAX_SEARCHED_SPANS, _MAX_ITEMS_PER_SPAN, _MATCHES_PER_SPAN = 6, 1_000, 5
+_SPAN_PER_DELAY = 3
 MIN_QUESTION_SHARE = 0.4
 """Share of a text that asks from which the next item is an answer to it."""
 IRRELEVANT_NOTICE = "no item is relevant enough; a minimum relevance of 0 returns the best ones"
@@ -292,8 +293,8 @@ class SearchScorer:
         if self._question is None:
             return best
         for group in self._groups:
-            if not self._question.has_topic:
-                best = np.union1d(best, self._said_during(self._question.time_spans, group))
+            if self._question.time_spans:
+                best = np.union1d(best, self._find_said_during(self._question, group))
             if self._question.is_about_speakers:
                 best = np.union1d(best, self._said_by(self._question.speakers, group))
         pool = unite(best, *self._find_neighbours(best))
@@ -301,14 +302,24 @@ class SearchScorer:
         candidates: DenseIds = pool[self._keep[pool]]
         return candidates
 
-    def _said_during(self, spans: Sequence[TimeSpan], group: Mask) -> DenseIds:
-        """Return the first items of a group that were said at one of these times."""
+    def _find_said_during(self, question: Question, group: Mask) -> DenseIds:
+        """Return items of a group that were said at the question's times: the first ones if it has no topic, and
+        otherwise those of each time that have most of its words. Among years of messages, these may be far behind."""
         dense_ids = self._view.scope.list_versions(group)
         moments = self._view.scope.columns.column("valid_from")[dense_ids]
-        is_then = np.zeros(len(dense_ids), np.bool_)
-        for span in spans:
-            is_then |= (moments >= span.start) & (moments < span.end)
-        return dense_ids[is_then][: self._max_candidates]
+        if not question.has_topic:
+            are_then = [(moments >= span.start) & (moments < span.end) for span in question.time_spans]
+            return dense_ids[np.any(are_then, axis=0)][: self._max_candidates]
+
+        best = [_NO_IDS]
+        for span in question.time_spans[-_MAX_SEARCHED_SPANS:]:
+            # A month's report is written some days after its end.
+            end = span.end + (span.end - span.start) // _SPAN_PER_DELAY
+            said = dense_ids[(moments >= span.start) & (moments < end)][-_MAX_ITEMS_PER_SPAN:]
+            scores = self._passage_query.look_up_words(self._view).scores(said)
+            rows = np.argsort(-scores, kind="stable")[:_MATCHES_PER_SPAN]
+            best.append(said[rows[scores[rows] > 0]])
+        return np.concatenate(best)
 
     def _said_by(self, speakers: Collection[int], group: Mask) -> DenseIds:
         """Return the last items of a group that these authors said."""

@@ -31,6 +31,8 @@ from engine.text.speakers import is_from_person
 
 _MIN_MESSAGES, _TOKENS_PER_MESSAGE = 30, 25
 """The sentences of the best 30 + tokens / 25 hits are scored."""
+_FEW_HITS = 4
+_TIME_PARTS = ("said then", "about then")
 _CHARACTERS_PER_HIT = 450
 """Long messages are read only up to this mean length, the best first. Few of them fit into a prompt."""
 _MAX_SPOKEN_CHARACTERS = 4_000
@@ -181,6 +183,8 @@ def _find_messages(corpus: Corpus, request: Request, ranking: Ranking, history: 
     hits = corpus.select(ranking.dense_ids)
     is_shared = np.isin(hits, view.scope.shared.granted)
     found = [_take_best(corpus, hits[~is_shared], count), _take_best(corpus, hits[is_shared], count)]
+    if len(hits) > count:
+        found += (_take_best(corpus, each, count // _FEW_HITS) for each in _list_outranked(corpus, ranking))
     if query.vector is not None:
         by_sentence = view.stores.vectors.search(
             query.model + SENTENCES, query.vector, mask=corpus.keep, limit=count // 2, within=view.scope.rows
@@ -199,6 +203,16 @@ def _find_messages(corpus: Corpus, request: Request, ranking: Ranking, history: 
     scores = np.sum([SENTENCE_WEIGHTS[name] * values for name, values in signals.items()], axis=0)
     found.append(_take_best(corpus, history.rows["dense"][history.sort_rows(scores, count // 2)], count // 2))
     return np.unique(np.concatenate(found))
+
+
+def _list_outranked(corpus: Corpus, ranking: Ranking) -> Iterator[Numbers]:
+    """Yield the hits that have most of the words, and those of a named time. The vector of a long message says little
+    about any of its passages, so the search may have ranked them low."""
+    for part in ranking.parts:
+        if part.name == "words":
+            yield corpus.select(ranking.dense_ids[np.argsort(-part.share, kind="stable")])
+        elif part.name in _TIME_PARTS:
+            yield corpus.select(ranking.dense_ids[part.share >= max(part.share.max(), 1)])
 
 
 def _take_best(corpus: Corpus, dense_ids: Numbers, count: int) -> Numbers:
@@ -259,7 +273,7 @@ class Hits:
             )
 
         self._signals = {
-            "time": add_parts("said then", "about then"),
+            "time": add_parts(*_TIME_PARTS),
             "identifier": add_parts("identifier"),
             "caller's weights": add_parts(*CALLERS_SIGNALS),
         }
