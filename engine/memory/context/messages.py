@@ -318,8 +318,9 @@ class MessageReader:
                 self._view.item_cache.add_analysis(message.item.dense, message, size, self.erasure_count)
         return [self._messages[item.dense] for item, _ in places]
 
-    def analyze(self, places: Sequence[tuple[ItemState, int]]) -> list[Message]:
-        """Return messages like `read_around`, without keeping them in memory."""
+    def analyze(self, places: Sequence[tuple[ItemState, int]], *, stores_analyses: bool = True) -> list[Message]:
+        """Return messages like `read_around`, without keeping them in memory. To store an analysis, all of it must be
+        computed, which takes twice as long as the labels and terms."""
         messages, new = [], []
         for item, character in places:
             message = self._view.item_cache.find_analysis(item.dense)
@@ -338,7 +339,8 @@ class MessageReader:
         if self.classifier and (whole := [each for each in new if not (each.is_cut or each.item.dense in loaded)]):
             for message, vectors in self._read_vectors(whole).items():
                 message.label_with_vectors(self.classifier, vectors)
-        self.stored.write(AnalysisKind.MESSAGE, ((dense, each.dump_analysis()) for dense, each in storable.items()))
+        if stores_analyses:
+            self.stored.write(AnalysisKind.MESSAGE, ((dense, each.dump_analysis()) for dense, each in storable.items()))
         return messages
 
     def _read_vectors(self, messages: Sequence[Message]) -> Mapping[Message, Mapping[int, Vector]]:

@@ -108,7 +108,9 @@ def load_rows(view: ReadView, reader: MessageReader, dense_ids: Sequence[int]) -
     for first in range(0, len(missing), _BATCH_MEMORIES):
         items = view.items(missing[first : first + _BATCH_MEMORIES])
         new = dict.fromkeys((item.dense for item in items), _dump_rows([]))
-        for message in reader.analyze([(item, 0) for item in items if is_from_person(item)]):
+        # After an upgrade, one context gets here with a whole history, of which it quotes little.
+        places = [(item, 0) for item in items if is_from_person(item)]
+        for message in reader.analyze(places, stores_analyses=False):
             view.check_deadline()
             new[message.item.dense] = _dump_rows(list(_select_sentences(reader, message)))
         reader.stored.write(AnalysisKind.TABLE_ROWS, new.items())
@@ -137,9 +139,8 @@ def _select_sentences(reader: MessageReader, message: Message) -> Iterator[Sente
 
 def _is_lasting(sentence: Sentence) -> bool:
     acts = (*LASTING, Act.INSTRUCTION)
-    return (
-        sentence.is_own and max(sentence.labels.find_max(acts), sentence.annotation.find_max(acts)) >= MIN_PROBABILITY
-    )
+    probability = max(sentence.labels.find_max(acts), sentence.annotation.find_max(acts))
+    return probability >= MIN_PROBABILITY and sentence.is_own  # To find pasted text takes longer than the labels.
 
 
 def _create_row(sentence: Sentence) -> tuple[object, ...]:
