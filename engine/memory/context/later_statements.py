@@ -45,6 +45,11 @@ class LaterStatement(NamedTuple):
     sentence: Sentence
     share: float
 
+    @property
+    def is_likely(self) -> bool:
+        """Whether the earlier statement is never shown without it."""
+        return self.share >= SELECTION_WEIGHTS["likely change"]
+
 
 def is_judged(earlier: Sentence, later: Sentence) -> bool:
     """Return whether a language model has made facts or entries of a sentence, and has read a later one. Its verdict
