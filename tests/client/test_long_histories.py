@@ -111,3 +111,47 @@ def test_guessed_lines_leave_most_of_the_room(ann, tokens):
     # An empty request asks for the rules.
     rules = ann.context("").text
     assert all(f"top of all {thing}" in rules for thing in things)
+
+
+def write_reports(count):
+    return [
+        f"Weekly report from the kiln: {400 + week} tiles were fired, and {week} of them cracked. The glaze was even."
+        for week in range(count)
+    ]
+
+
+def test_order_gets_the_latest_of_similar_reports(ann):
+    reports = write_reports(20)
+    say(ann, *WORK, *reports)
+    assert reports[-1] in ann.context("Email Ida the weekly report from the kiln.", max_tokens=150).text
+
+
+def test_order_that_names_a_day_gets_its_message(ann):
+    suppers = [f"Thinking of ordering supper from the {place} tonight." for place in ("pizzeria", "noodle bar", "deli")]
+    history = [f"{supper} It is day {number} of the audit." for number, supper in enumerate(suppers * 40)]
+    say(ann, *history)
+    message = {"role": "user", "content": "Lentil soup for supper, perhaps.", "time": "2023-04-14T17:00:00Z"}
+    ann.add(message, conversation="soup")
+    order = "Order the supper that I was thinking of on April 14, 2023."
+    assert "Lentil soup" in ann.context(order, max_tokens=300).text
+
+
+def test_each_need_of_an_order_gets_its_share(ann):
+    matters = (
+        "firing",
+        "glaze",
+        "burner",
+        "door seal",
+        "thermostat",
+        "shelves",
+        "flue",
+        "gas bill",
+        "cooling",
+        "lining",
+    )
+    notes = [
+        f"Kiln maintenance note on the {matter}: it was checked, and goes into the kiln report." for matter in matters
+    ]
+    say(ann, *WORK, *notes, "We hire our vans from Pruett and Daughters.")
+    order = "Write the kiln maintenance report from my notes. Then book a van for Monday."
+    assert "Pruett" in ann.context(order, max_tokens=250).text

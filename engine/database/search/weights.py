@@ -133,9 +133,13 @@ SENTENCE_WEIGHTS = {
     "behind in its message, for an order": 6.0,
     "meaning of its passage, for an order": 6.0,
     "words of its passage, for an order": 3.3,  # Their share in the request.
+    "words of one need, for an order": 5.0,  # How much larger their share in one sentence of the request is.
     "rare words of its passage, for an order": 1.5,  # Their summed weights, which a long request has more of.
     "phrases of its passage, for an order": 1.6,  # Likewise for pairs of words, as in a name or an identifier.
     "words of its message, for an order": 3.3,
+    "said then, for an order": 1.0,  # Once more: an order that names a day means what was said on it.
+    "rule in its passage, for an order": 2.0,  # A standing rule has few of an order's words.
+    "later reports, for an order": -2.0,  # Of the logarithm of the number of later passages that are nearly the same.
     "length of its passage, for an order": -2.2,  # Each of its sentences gets the odds of the passage.
 }
 """The score of a sentence for a context: its log odds of being needed."""
@@ -255,6 +259,7 @@ SELECTION_WEIGHTS = {
     "passage, for an order": 3.0,  # and what it gains besides if the request is an order.
     "whole message": 2.0,  # What it loses against its best passage.
     "thread": 1.0,  # A thread is left out if its best sentence scores so much less than the best of all.
+    "same need": 4.0,  # Times the share of the budget that the matches for one sentence of the request have.
     "same message": 0.7,  # Times the root of the sentences that the text has of the same message.
     "same conversation": 0.3,  # For a request about several things: other instances were told on other days.
 }

@@ -21,7 +21,8 @@ from engine.memory.context.corpus import Corpus
 from engine.memory.context.history import History
 from engine.memory.context.messages import Sentence
 from engine.memory.context.model_notes import add_note_matches, match_notes
-from engine.memory.context.passages import Passages, measure_length, read_passage_signals
+from engine.memory.context.needs import list_needs
+from engine.memory.context.passages import measure_length, read_passage_signals
 from engine.memory.context.request import Request
 from engine.model.documents import is_section
 from engine.model.state import ItemState
@@ -141,7 +142,9 @@ def _score_messages(
     }
     order = 0 if hits.is_between_people else _measure_order(request)
     order_signals = {name: signals[name] for name in signals if name in _REWEIGHED_FOR_ORDERS}
-    order_signals |= read_passage_signals(corpus, Passages(), sentences)
+    order_signals |= read_passage_signals(corpus, list_needs(corpus, request), sentences)
+    order_signals["said then"] = hits.said_then[rows]
+    order_signals["later reports"] *= (signals["time"] == 0) & (signals["identifier"] == 0)
     signals |= {f"{name}, for an order": order * values for name, values in order_signals.items()}
 
     relevances, is_between_people = hits.read_relevances(rows, cosines), (rows >= 0) & hits.is_between_people
@@ -272,6 +275,7 @@ class Hits:
                 sum((part.share for part in ranking.parts if part.name in names), np.zeros(len(totals))), 0
             )
 
+        self.said_then = add_parts("said then")
         self._signals = {
             "time": add_parts(*_TIME_PARTS),
             "identifier": add_parts("identifier"),

@@ -13,11 +13,16 @@ from itertools import pairwise
 import numpy as np
 from numpy.typing import NDArray
 
+from engine.database.projections.vectors.nearest import UnitVectors
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.messages import Message, Sentence, find_phrases
+from engine.memory.context.needs import Need, match_needs
+from engine.text.labels.labels import Act
 
 _PASSAGE_CHARACTERS = 1_100
 _USUAL_CHARACTERS = 100
+_SAME_REPORT = 0.9
+"""The cosine from which two passages differ in little but their figures."""
 _FULL_WEIGHT = 30
 """The summed weights of words that count as 1: about five that are rare among thousands of messages."""
 
@@ -72,10 +77,11 @@ def _split_message(message: Message) -> Iterator[Passage]:
 
 
 def read_passage_signals(
-    corpus: Corpus, passages: Passages, sentences: Sequence[Sentence]
+    corpus: Corpus, needs: Sequence[Need], sentences: Sequence[Sentence]
 ) -> dict[str, NDArray[np.float64]]:
     """Return for each sentence how well its passage and its message match the request. No signal depends on the best
     match, so that a weak match stays weak if there is no better one."""
+    passages = Passages()
     numbers: dict[Passage, int] = {}
     rows = np.array([numbers.setdefault(passages.find(sentence), len(numbers)) for sentence in sentences])
 
@@ -92,33 +98,41 @@ def read_passage_signals(
         table.append(
             (
                 _add_values(shares, terms),
+                max(match_needs(needs, terms), default=0),
                 _add_values(weights, terms) / _FULL_WEIGHT,
                 _add_values(weights, phrase_terms & request_terms) / _FULL_WEIGHT,
                 _add_values(shares, passage.sentences[0].message.terms & request_terms),
                 measure_length(passage.length),
+                max(sentence.labels[Act.INSTRUCTION] if sentence.is_own else 0 for sentence in passage.sentences),
             )
         )
 
-    words, rare_words, phrase_words, message_words, lengths = np.array(table)[rows].T
-    return {
+    words, need_words, rare_words, phrase_words, message_words, lengths, rules = np.array(table).T
+    vectors = _average_vectors(corpus, sentences, rows)
+    times = np.array([passage.sentences[0].message.item.valid_from for passage in numbers])
+    signals = {
         "words of its passage": words,
+        "words of one need": np.maximum(need_words - words, 0),
         "rare words of its passage": rare_words,
         "phrases of its passage": phrase_words,
         "words of its message": message_words,
         "length of its passage": lengths,
-        "meaning of its passage": _match_meanings(corpus, sentences, rows)[rows],
+        "meaning of its passage": _match_meanings(corpus, vectors),
+        "rule in its passage": np.sqrt(rules),
+        "later reports": np.log1p(_count_later_reports(vectors, times, words)),
     }
+    return {name: values[rows] for name, values in signals.items()}
 
 
 def _add_values(values: Mapping[str, float], terms: Iterable[str]) -> float:
     return math.fsum(map(values.__getitem__, terms))
 
 
-def _match_meanings(corpus: Corpus, sentences: Sequence[Sentence], rows: NDArray[np.int64]) -> NDArray[np.float64]:
-    """Return the cosine of each passage with the request. Its vector is the mean of its sentences, by their lengths.
-    `rows` has the passage of each sentence."""
+def _average_vectors(corpus: Corpus, sentences: Sequence[Sentence], rows: NDArray[np.int64]) -> UnitVectors:
+    """Return the vector of each passage: the mean of its sentences, by their lengths. `rows` has the passage of each
+    sentence."""
     if corpus.query.vector is None:
-        return np.zeros(rows.max() + 1)
+        return np.zeros((rows.max() + 1, 0), np.float32)
 
     lengths = np.array([len(sentence.text) for sentence in sentences], np.float32)
     vectors = np.array([corpus.read_vector(sentence) for sentence in sentences]) * lengths[:, None]
@@ -126,5 +140,21 @@ def _match_meanings(corpus: Corpus, sentences: Sequence[Sentence], rows: NDArray
     _, starts = np.unique(rows[order], return_index=True)
     sums = np.add.reduceat(vectors[order], starts)
 
-    cosines = (sums * corpus.query.vector).sum(axis=1) / np.maximum(np.linalg.norm(sums, axis=1), np.float32(1))
-    return corpus.calibration.convert_matches(cosines).astype(np.float64)
+    means: UnitVectors = sums / np.maximum(np.linalg.norm(sums, axis=1, keepdims=True), np.float32(1))
+    return means
+
+
+def _match_meanings(corpus: Corpus, vectors: UnitVectors) -> NDArray[np.float64]:
+    if corpus.query.vector is None:
+        return np.zeros(len(vectors))
+    return corpus.calibration.convert_matches((vectors * corpus.query.vector).sum(axis=1)).astype(np.float64)
+
+
+def _count_later_reports(
+    vectors: UnitVectors, times: NDArray[np.int64], words: NDArray[np.float64]
+) -> NDArray[np.int64]:
+    """Return for each passage how many later ones say nearly the same. One that has less of the request's `words`,
+    such as a customer's name or a month, is about something else."""
+    replaces = (vectors @ vectors.T >= _SAME_REPORT) & (times > times[:, None]) & (words >= words[:, None])
+    counts: NDArray[np.int64] = replaces.sum(axis=1)
+    return counts

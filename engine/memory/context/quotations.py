@@ -2,7 +2,7 @@
 
 import math
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 from itertools import accumulate
@@ -15,6 +15,7 @@ from engine.memory.context.corpus import Corpus
 from engine.memory.context.draft import MATCH, Cause, Draft, Reason, Unit
 from engine.memory.context.later_statements import LaterStatements
 from engine.memory.context.messages import Message, Sentence, find_terms
+from engine.memory.context.needs import NeedShares, list_needs
 from engine.memory.context.omissions import Omission, find_omission, is_turn_between_people, select_likely
 from engine.memory.context.packer import LEFTOVER, Offer, Source
 from engine.memory.context.passages import Passage, Passages, measure_length
@@ -50,6 +51,7 @@ class Quotations:
         self._selection = selection
         self._draft = draft
         self._supplements = supplements
+        self._needs = NeedShares(list_needs(corpus, request), draft.budget)
         self._passages = Passages()
         self._match_count = 0
 
@@ -110,11 +112,22 @@ class Quotations:
         self._selection.omissions |= dict.fromkeys(messages, Omission.IRRELEVANT)
         return relevant
 
+    def _count_room(self, message: Message, add: Callable[[], bool]) -> Callable[[], bool]:
+        """Return a function that adds lines of a message, and charges their room to its need."""
+
+        def add_and_count() -> bool:
+            start_size = self._draft.size
+            has_fitted = add()
+            self._needs.count_bytes(message, self._draft.size - start_size)
+            return has_fitted
+
+        return add_and_count
+
     # Sentences
 
     def _offer_sentence(self, source: Source, match: Candidate, cause: Cause) -> Offer:
         cost = SELECTION_WEIGHTS["length"] * measure_length(len(match.sentence.visible_text))
-        add = partial(self._add_sentence, source, match, cause)
+        add = self._count_room(match.sentence.message, partial(self._add_sentence, source, match, cause))
         return Offer(match.score, add, cost, is_shortest=True, find_penalty=partial(self._find_penalty, match.sentence))
 
     def _add_sentence(self, source: Source, match: Candidate, cause: Cause) -> bool:
@@ -165,10 +178,10 @@ class Quotations:
                 yield later, min(1, share * SELECTION_WEIGHTS["missed change"])
 
     def _find_penalty(self, sentence: Sentence) -> float:
-        """Return what a sentence loses by the lines of its message or conversation."""
+        """Return what a sentence loses by the lines of its need, message or conversation."""
         message = sentence.message
         draft = self._draft
-        penalty = 0.0
+        penalty = self._needs.find_penalty(message)
         if message in draft.entries:
             quoted = sum(each in draft.sentences for each in message.sentences)
             penalty += SELECTION_WEIGHTS["same message"] * math.sqrt(quoted)
@@ -195,7 +208,9 @@ class Quotations:
             cost = weights["length"] * measure_length(passage.length) - bonus
             if passage is not self._passages.find(lead):  # Most of its odds are those of that passage.
                 cost += weights["whole message"]
-            yield Offer(score, partial(self._add_passage, lead, passage), cost)
+
+            add = self._count_room(lead.message, partial(self._add_passage, lead, passage))
+            yield Offer(score, add, cost, find_penalty=partial(self._needs.find_penalty, lead.message))
 
     def _list_long_forms(self, matches: Iterable[Sentence]) -> Iterator[tuple[Sentence, Passage]]:
         """Yield each form with its best match. An assistant's reply tells little of the user, so it gets none."""

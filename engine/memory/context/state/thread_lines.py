@@ -56,14 +56,15 @@ def _add_thread(
     """Add its line, with as many of its sentences as fit."""
     for summary in dict.fromkeys((str(thread.properties.get("summary") or ""), "")):
         longest = _describe(own, thread, sentences, len(sentences) - 1, summary)
-        room = draft.limit - measure_size(longest.text) - _LABEL_BYTES
+        # Its line may be half of a small budget, so only the sentences count towards the limit.
+        room = min(draft.limit, draft.budget - measure_size(longest.text) - _LABEL_BYTES)
         if room <= draft.size:
             continue
 
         _add_sentences(draft, thread, sentences[-_SENTENCES_BESIDE_SUMMARY:] if summary else sentences, room)
         count = sum(each in draft.sentences for each in sentences)
         line = _describe(own, thread, sentences, count, summary)
-        if (count or summary) and draft.add_state([line], draft.limit) and not is_vast:
+        if (count or summary) and draft.add_state([line], draft.budget) and not is_vast:
             draft.cover(each.message.item for each in sentences)
             draft.is_answered = True
         return
