@@ -9,6 +9,7 @@ _CODE = re.compile(
 )
 _DATE_OR_MEASURE = re.compile(r"(?:19|20)\d\d(?:-\d\d.*)?|[\d.]+-?[A-Za-z]+")
 _MAX_CHARACTERS = 100
+_QUOTATION = re.compile(rf'(?<!\w)["“]([^"“”\n]{{1,{_MAX_CHARACTERS}}})["”]')
 
 
 def is_identifier(text: str) -> bool:
@@ -26,6 +27,16 @@ def is_identifier(text: str) -> bool:
 def find_identifiers(text: str) -> list[str]:
     """Return the distinct codes of a text, in their order."""
     return list(filter(is_identifier, dict.fromkeys(_TOKEN.findall(text))))
+
+
+def find_quoted_phrases(text: str) -> list[str]:
+    """Return the phrases that a text has in quotation marks. Like a code, they are meant letter for letter.
+
+    >>> find_quoted_phrases('Who wrote "not before spring," and “why”?')
+    ['not before spring']
+    """
+    phrases = (each.strip(" .,!?") for each in _QUOTATION.findall(text))
+    return [each for each in phrases if " " in each]
 
 
 def has_identifier(text: str, identifier: str) -> bool:

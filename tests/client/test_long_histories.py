@@ -113,6 +113,14 @@ def test_guessed_lines_leave_most_of_the_room(ann, tokens):
     assert all(f"top of all {thing}" in rules for thing in things)
 
 
+def test_search_prefers_a_quoted_phrase(ann):
+    say(
+        ann, "Tiles go first, the glaze is for later.", "We said: glaze first, tiles later. It was in the hall, in May."
+    )
+    (hit,) = ann.search('Where did we say "the glaze is for later"?', limit=1)
+    assert hit.text.startswith("Tiles go first")
+
+
 def write_reports(count):
     return [
         f"Weekly report from the kiln: {400 + week} tiles were fired, and {week} of them cracked. The glaze was even."

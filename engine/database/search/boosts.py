@@ -19,7 +19,7 @@ from engine.database.search.passages import PassageQuery, find_passages
 from engine.database.search.question_parser import Question
 from engine.database.search.ranking import MIN_BEST_RELEVANCE, Boost, DenseIds, Fusion, ScaledScores, Scores
 from engine.model.state import ItemState
-from engine.text.identifiers import find_identifiers, has_identifier
+from engine.text.identifiers import find_identifiers, find_quoted_phrases, has_identifier
 from engine.text.time_expressions import DAY, TimeSpan, find_time_spans, mentions_time
 from memql.types.values import micros
 
@@ -55,7 +55,7 @@ class QuestionBoosts:
         self._view = view
         self._question = question
         self._passage_query = passage_query
-        self._identifiers = find_identifiers(question.text)[:_MAX_IDENTIFIERS]
+        self._identifiers = [*find_identifiers(question.text), *find_quoted_phrases(question.text)][:_MAX_IDENTIFIERS]
         self._erasure_count = view.scope.columns.erasure_count
         self._accounts: dict[bytes, list[_Account]] = {}
 
@@ -90,8 +90,8 @@ class QuestionBoosts:
         return logarithms
 
     def _match_identifiers(self, dense_ids: DenseIds) -> NDArray[np.float64]:
-        """Return 1 for the only item with a code of the question, and less if several have it. The index of words has
-        only its parts, which similar codes share."""
+        """Return 1 for the only item with a code or a quoted phrase of the question, and less if several have it. The
+        index of words has only its parts, which similar codes share."""
         view = self._view
         texts = [view.catalog.text_of(item.kind, item.properties) for item in view.items(dense_ids.tolist())]
 

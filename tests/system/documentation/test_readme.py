@@ -48,7 +48,12 @@ from tests.harness.waiting import MAX_SECONDS
 
 READERS = {
     "README": ("README.md", "docs/start.md", "docs/guides/backup.md"),
-    "lifecycle": ("docs/guides/lifecycle.md", "docs/guides/retention.md", "docs/guides/context.md"),
+    "lifecycle": (
+        "docs/guides/lifecycle.md",
+        "docs/guides/retention.md",
+        "docs/guides/context.md",
+        "docs/guides/profiles.md",
+    ),
     "manuals": (
         "docs/reference/graphql.md",
         "docs/guides/search.md",

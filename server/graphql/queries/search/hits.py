@@ -73,7 +73,9 @@ class ScoreSignal(Enum):
     AUTHOR = member("author", "Boost: the text names the author of the hit.")
     TIME = member("time", "Boost: the text names the time of the hit.")
     MENTIONED_TIME = member("mentioned_time", "Boost: the hit mentions the time that the text names.")
-    IDENTIFIER = member("identifier", "Boost: the hit has a code of the text, such as `BK-65480`, letter for letter.")
+    IDENTIFIER = member(
+        "identifier", "Boost: the hit has a code of the text, such as `BK-65480`, or a quoted phrase of it."
+    )
     LENGTH = member("length", "Penalty: the logarithm of the number of the hit's passages.")
     ANY_TIME = member("any_time", "Boost: the text asks for a time, and the hit mentions one.")
     QUESTION = member("question", "Penalty: the hit is a question, at least in part, or a stock reply.")
