@@ -5,6 +5,7 @@ from itertools import product
 import numpy as np
 import pytest
 
+from engine.database.projections.vectors import sentence_vectors
 from engine.database.read.read_options import ReadOptions
 from engine.database.search.passages import PassageQuery
 from engine.memory.context import later_statements
@@ -53,7 +54,8 @@ def test_bound_hides_no_later_statement(history, monkeypatch, first_compared):
     assert not all(comparison.may_have_later(earlier, 0) for earlier in sentences)
 
 
-def test_products_are_those_of_the_unpacked_vectors(history):
+def test_products_are_those_of_the_unpacked_vectors(history, monkeypatch):
+    monkeypatch.setattr(sentence_vectors, "_MAX_UNPACKED", 0)
     vectors = history.vectors.read()
     rows = np.array([7, 0, 7, len(vectors) - 1])
 

@@ -141,8 +141,11 @@ def _weigh(signals: Mapping[str, Any]) -> _Values:
 
 
 class _WordMatch(NamedTuple):
-    """What the words and labels of a statement have in common with each sentence. `scores` lack only the signals of
-    vectors, and `term_rows` has a row for each of the statement's `term_count` terms that it shares."""
+    """What the words and labels of a statement have in common with each sentence.
+
+    `scores` lack only the signals of vectors, and are minus infinity for sentences that aren't later. `term_rows` has
+    a sentence once for each of the statement's `term_count` terms that it shares.
+    """
 
     signals: dict[str, Any]
     scores: _Values
@@ -185,7 +188,7 @@ class Comparison:
 
         min_share = max(min_share, SELECTION_WEIGHTS["possible change"])
         match = self._match_words(earlier)
-        scores = np.where(self.select_later(earlier), match.scores, -np.inf)
+        scores = match.scores
         if math.exp(scores.max() + self._max_vector_score) < min_share:
             return False
 
@@ -196,11 +199,11 @@ class Comparison:
         return bool(max(odds.max(), max_other_odds) >= min_share * (1 + odds.sum()))
 
     def find_later(self, earlier: Sentence) -> Iterator[LaterStatement]:
-        later = np.flatnonzero(self.select_later(earlier))
+        match = self._match_words(earlier)
+        later = np.flatnonzero(np.isfinite(match.scores))
         if not len(later):
             return
 
-        match = self._match_words(earlier)
         scores = match.scores[later] + _weigh(self._match_vectors(earlier, match, later))
         odds = np.exp(scores, dtype=np.float64)
         # Where many sentences qualify, the subject is just a frequent one, and each has a small share.
@@ -260,7 +263,8 @@ class Comparison:
             "name": names,
             "subject": to_signal(history.match_subjects(earlier.labels)),
         }
-        return _WordMatch(signals, _weigh(signals) + self._own_scores, matches.rows, len(terms))
+        scores = np.where(self.select_later(earlier), _weigh(signals) + self._own_scores, -np.inf)
+        return _WordMatch(signals, scores, matches.rows, len(terms))
 
     def _match_vectors(self, earlier: Sentence, match: _WordMatch, rows: Rows = ALL_ROWS) -> dict[str, _Values]:
         """Return the signals that come from vectors, for these rows. Words stand in for a missing vector."""

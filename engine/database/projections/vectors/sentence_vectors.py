@@ -1,12 +1,16 @@
 """Find where the vectors of some sentences are stored, so that a reader unpacks only those that it needs."""
 
 from collections.abc import Iterator, Sequence
+from functools import cached_property
 
 import numpy as np
 
 from engine.database.projections.columns.version_columns import Rows
 from engine.database.projections.vectors.nearest import DenseIds, Mask, Offsets, Scores, UnitVectors
 from engine.database.projections.vectors.snapshot import ALL_ROWS, SpaceSnapshot
+
+_MAX_UNPACKED = 1_000
+"""Up to so many vectors are unpacked once for all products, which costs less than finding them for each."""
 
 
 class SentenceVectors:
@@ -44,11 +48,18 @@ class SentenceVectors:
         return vectors
 
     def multiply(self, query: UnitVectors, rows: Rows = ALL_ROWS) -> Scores:
-        """Return the products of the vectors of these sentences with a query, without a copy of them all."""
+        """Return the products of the vectors of these sentences with a query, without a copy of very many."""
+        if len(self.has_vector) <= _MAX_UNPACKED:
+            return self._unpacked[rows] @ query
+
         products = np.zeros(len(self.has_vector[rows]), np.float32)
         for space, is_here, offsets in self._locate(rows):
             products[is_here] = space.multiply_rows(offsets, query)
         return products
+
+    @cached_property
+    def _unpacked(self) -> UnitVectors:
+        return self.read()
 
     def _locate(self, rows: Rows) -> Iterator[tuple[SpaceSnapshot, Mask, Offsets]]:
         """Yield each space that has vectors of these sentences, of which it has them, and where."""
