@@ -24,8 +24,8 @@ _SMALL_SUM_SHARE = 0.3
 _MAX_LISTED = 200
 _MIN_CUED = 0.01
 """The probability of asking for tasks from which a request that names the user's list or calendar does."""
-_MAX_READ_CHARACTERS = 200
-"""The reader takes about 3 ms for a request of this length."""
+_MAX_READ_QUESTION, _MAX_READ_ORDER = 200, 80
+"""The characters up to which the reader is asked. It would take a twelfth of the time of a long order's context."""
 
 
 def offer_answers(draft: Draft, own: OwnItems, request: Request, noted_tasks: Sequence[int]) -> Iterator[Offer]:
@@ -90,7 +90,8 @@ def _asks_for_tasks(own: OwnItems, request: Request) -> bool:
     """The reader knows more wordings than the linear classifier, and is asked if there are tasks to list."""
     if request.labels[Ask.TASKS] >= (_MIN_CUED if _asks(request, ABOUT_OWN_LIST) else MIN_PROBABILITY):
         return True
-    may_ask = 0 < len(request.text) <= _MAX_READ_CHARACTERS and bool(own.read("task"))
+    max_characters = _MAX_READ_QUESTION if "?" in request.text else _MAX_READ_ORDER
+    may_ask = 0 < len(request.text) <= max_characters and bool(own.read("task"))
     return may_ask and request.read_probability(Ask.TASKS) >= LIKELY
 
 
