@@ -214,13 +214,12 @@ SOURCE_SCORES = {
     "list": 4.0,  # Or a sum, if the request asks for it.
     "required": 3.0,  # What scores more goes before half of the pins, and before what has `always`.
     "noted task": 2.0,
-    "whole profile": 2.0,  # For a request about the user.
+    "profile": 2.0,
     "thread": 2.0,
     "goals": 1.5,
     "noted fact": 1.5,  # Of a language model.
     "records": 1.0,
     "calls": 1.0,
-    "fact": 0.5,  # A line of the profile that says as much as its sentence.
     "mention": 0.5,  # A sentence with the node that it names.
     "start of a session": 0.0,
     "vast thread": 0.0,  # The request's own matches tell which of its parts are needed.

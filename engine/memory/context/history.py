@@ -47,7 +47,9 @@ class Histories:
             dense_ids = corpus.select_memories(corpus.view.scope.list_versions(corpus.keep), owner)
             newest = self._select_newest(owner, dense_ids)
             if len(newest) < len(dense_ids):
-                found = (self._find_labelled(label, dense_ids[: -len(newest)]) for label in self._labels)
+                older = np.zeros(len(corpus.keep), np.bool_)
+                older[dense_ids[: -len(newest)]] = True
+                found = (each for label in self._labels for each in self._search(label, older))
                 hits = corpus.select_memories(self._hits, owner)
                 dense_ids = np.unique(np.concatenate([newest, hits, *found]))
             self._histories[owner] = History(corpus, owner, corpus.select(dense_ids))
@@ -64,21 +66,6 @@ class Histories:
                 first = int(np.sort(sentences)[-_NEWEST_SENTENCES])
                 return newest[newest >= first]
         return newest
-
-    def _find_labelled(self, label: Label, dense_ids: Numbers) -> Numbers:
-        """Return those of the versions that are likeliest to have a label. An agent's requests keep to a few subjects,
-        so the result is cached until an item is written, which changes the weights of words."""
-        view = self.corpus.view
-        reader = self.corpus.messages
-        key = "labelled", label, hash(dense_ids.tobytes()), view.scope.principal, view.scope.count, reader.vector_state
-        if isinstance(cached := view.item_cache.find_analysis(key), np.ndarray):
-            return cached
-
-        mask = np.zeros(len(self.corpus.keep), np.bool_)
-        mask[dense_ids] = True
-        labelled = np.concatenate(list(self._search(label, mask)))
-        view.item_cache.add_analysis(key, labelled, labelled.nbytes, reader.erasure_count)
-        return labelled
 
     def _search(self, label: Label, mask: Mask) -> Iterator[Numbers]:
         """Yield the memories that are likeliest to have a label. The classifier is linear, so its weights are a

@@ -55,7 +55,7 @@ class Portrait:
         for each in self._own.read([Act.ABOUT], _is_circumstance) if self._is_whole else ():
             counts[each.topic] += 1
             if each.topic in CIRCUMSTANCES and counts[each.topic] <= _TOPIC_STATEMENTS:
-                yield Offer(SOURCE_SCORES["whole profile"], partial(selection.add_sentence, self._quote(each)))
+                yield Offer(SOURCE_SCORES["profile"], partial(selection.add_sentence, self._quote(each)))
 
         def add_unless_quoted(fact: ProfileStatement) -> bool:
             return fact.sentence in draft.sentences or selection.add_statement(fact)
@@ -63,8 +63,7 @@ class Portrait:
         for fact in facts:
             # A fact that says less than its sentence waits, since that may come as a match.
             if is_whole or fact.sentence.terms <= fact.terms:
-                score = SOURCE_SCORES["whole profile" if is_whole else "fact"]
-                yield Offer(score, partial(selection.add_statement, fact))
+                yield Offer(SOURCE_SCORES["profile"], partial(selection.add_statement, fact))
             else:
                 yield Offer(LEFTOVER, partial(add_unless_quoted, fact))
 

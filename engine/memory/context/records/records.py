@@ -19,7 +19,7 @@ from engine.memory.context.packer import LEFTOVER, Offer
 from engine.memory.context.records.always import find_always_shown
 from engine.memory.context.records.listing import Listing, format_heading
 from engine.memory.context.records.lookup import Lookup, RecordList
-from engine.memory.context.records.mentioned import MentionFinder
+from engine.memory.context.records.mentioned import Mention, MentionFinder
 from engine.memory.context.records.node_lines import NodeWriter, find_stems
 from engine.memory.context.records.requested import find_requested
 from engine.memory.context.request import Request
@@ -129,22 +129,24 @@ class Records:
         self._described_roots.update(node.root for node in listing.shown)
 
     def offer_mentioned(self, candidates: Sequence[Candidate], selection: Selection) -> Iterator[Offer]:
-        if self._finder:
-            finder = MentionFinder(self._corpus, self._request, self._finder, self._writer, candidates)
-            yield Offer(SOURCE_SCORES["mention"], partial(self._add_mentioned, finder, selection))
+        """Offer the sentences whose nodes bear on the request, each with its node."""
+        if not self._finder:
+            return
 
-    def _add_mentioned(self, finder: MentionFinder, selection: Selection) -> None:
-        """Add the sentences whose nodes bear on the request, each with its node."""
+        finder = MentionFinder(self._corpus, self._request, self._finder, self._writer, candidates)
         mentions = finder.find({records.display.label for records in self._requested})
         mentions = [mention for mention in mentions if self._is_wanted_beside_lists(mention.node.label)]
-        self._named_roots.update(mention.node.root for mention in mentions)
+        for mention in mentions:
+            yield Offer(SOURCE_SCORES["mention"], partial(self._add_mention, mention, mentions, selection))
 
-        for sentence, node, _ in mentions:
-            if find_omission(self._corpus, self._request, sentence) or not self._admit(node.root):
-                continue
-            if selection.add_sentence(sentence):
-                display = self._view.prompt_rules.displays[node.label]
-                self._add_node(self._view.items([node.dense])[0], display, sentence.message.item.root)
+    def _add_mention(self, mention: Mention, all_mentions: Sequence[Mention], selection: Selection) -> None:
+        self._named_roots.update(each.node.root for each in all_mentions)
+        sentence, node, _ = mention
+        if find_omission(self._corpus, self._request, sentence) or not self._admit(node.root):
+            return
+        if selection.add_sentence(sentence):
+            display = self._view.prompt_rules.displays[node.label]
+            self._add_node(self._view.items([node.dense])[0], display, sentence.message.item.root)
 
     def _is_wanted_beside_lists(self, label: str) -> bool:
         """A model would take another node for a further member of a list, so its type has to be asked for."""
