@@ -309,7 +309,8 @@ class SearchScorer:
         moments = self._view.scope.columns.column("valid_from")[dense_ids]
         if not question.has_topic:
             are_then = [(moments >= span.start) & (moments < span.end) for span in question.time_spans]
-            return dense_ids[np.any(are_then, axis=0)][: self._max_candidates]
+            said_then: DenseIds = dense_ids[np.any(are_then, axis=0)]
+            return said_then[: self._max_candidates]
 
         best = [_NO_IDS]
         for span in question.time_spans[-_MAX_SEARCHED_SPANS:]:

@@ -6,7 +6,8 @@ reads, and with IMPLIED: pairs of changes from STALE and LoCoMo-Plus in the form
     ./run train weights HISTORIES:4 LOCOMO:2 BEAM:1.5 IMPLIED:0.5 --changes HISTORIES --write
 
 The weights for orders were fitted afterwards with the others fixed, on those sets without BEAM and with the input of
-`bench/years.py`, and were then adjusted by the benchmarks. That command reads this input too, and refits all weights.
+`bench/years.py`, and were then adjusted by the benchmarks. Those for needs, rules, named times and later reports were
+only chosen on that input. The command reads it too, and refits all weights.
 
 `ORIGIN_WEIGHTS`, `HOP_WEIGHTS` and `HOP_SENTENCE_WEIGHTS` are written by the next one. LINKED has 192 questions of
 2WikiMultiHopQA, HotpotQA and MuSiQue, HANDBOOK 110 model-labelled ones about the Rust Forge, and SINGLE 405 of

@@ -136,8 +136,7 @@ def _are_other_people(author: str, other: str) -> bool:
 
 
 def _weigh(signals: Mapping[str, Any]) -> _Values:
-    scores: _Values = sum(np.float32(LATER_WEIGHTS[name]) * values for name, values in signals.items())
-    return scores
+    return np.asarray(sum(np.float32(LATER_WEIGHTS[name]) * values for name, values in signals.items()))
 
 
 class _WordMatch(NamedTuple):
@@ -196,7 +195,7 @@ class Comparison:
         odds = np.exp(scores[rows] + _weigh(self._match_vectors(earlier, match, rows)))
         max_other_odds = math.exp(scores[rows[0]] + self._max_vector_score)
         # The odds of the other sentences can only make each share smaller.
-        return bool(max(odds.max(), max_other_odds) >= min_share * (1 + odds.sum()))
+        return bool(max(float(odds.max()), max_other_odds) >= min_share * (1 + odds.sum()))
 
     def find_later(self, earlier: Sentence) -> Iterator[LaterStatement]:
         match = self._match_words(earlier)

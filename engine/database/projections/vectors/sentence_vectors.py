@@ -50,7 +50,8 @@ class SentenceVectors:
     def multiply(self, query: UnitVectors, rows: Rows = ALL_ROWS) -> Scores:
         """Return the products of the vectors of these sentences with a query, without a copy of very many."""
         if len(self.has_vector) <= _MAX_UNPACKED:
-            return self._unpacked[rows] @ query
+            unpacked_products: Scores = self._unpacked[rows] @ query
+            return unpacked_products
 
         products = np.zeros(len(self.has_vector[rows]), np.float32)
         for space, is_here, offsets in self._locate(rows):

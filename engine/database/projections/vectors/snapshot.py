@@ -213,7 +213,8 @@ class SpaceSnapshot:
         nearest = order[stored[order].searchsorted(wanted, "right") - 1]
 
         is_found = stored[nearest] == wanted if is_exact else stored[nearest] >> 32 == dense_ids
-        return np.where(is_found, offsets[nearest], -1)
+        found: Offsets = np.where(is_found, offsets[nearest], -1)
+        return found
 
     def multiply_rows(self, offsets: Offsets, query: UnitVectors) -> Scores:
         """Return the products of the rows at these offsets with a query, in single precision."""
