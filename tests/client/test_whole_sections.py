@@ -42,3 +42,25 @@ def test_a_near_copy_with_another_figure_is_quoted(ann):
     text = ann.context("How long do I have to return a damaged parcel?").text
     assert RULE in text
     assert other in text
+
+
+def test_a_short_page_comes_with_the_steps_that_do_not_match(ann):
+    steps = [
+        f"## Step {number}\n\nCounter {number} in the north hall stamps form B on weekdays." for number in range(8)
+    ]
+    ann.put_document("returns", "\n\n".join(["## Before\n\nFirst sign the blue card.", *steps, f"## Time\n\n{RULE}"]))
+    for number in range(30):
+        ann.put_document(f"depot{number}", f"Depot {number} returns empty parcel cages after {number + 2} days.")
+    assert "First sign the blue card." in ann.context("How long do I have to return a damaged parcel?").text
+
+
+def test_a_handbook_and_the_users_words_share_a_small_budget(ann):
+    for number in range(30):
+        put(
+            ann, f"Depot {number}", f"Depot {number} takes back a damaged parcel within {number + 10} days of delivery."
+        )
+        words = f"My parcel number {number + 500} came damaged on day {number + 1}, and I want to return it."
+        ann.add({"role": "user", "content": words}, conversation=f"c{number}")
+    text = ann.context("Can I still return my damaged parcel?", max_tokens=400).text
+    assert text.count("takes back") > 1
+    assert text.count("came damaged") > 1

@@ -100,9 +100,12 @@ class SectionSelection:
                 yield Offer(score, partial(self._add_page, versions))
 
     def _add_page(self, versions: Numbers) -> bool:
-        sections = sorted(self._corpus.messages.read(versions.tolist()), key=lambda section: section.order)
+        sections = self._corpus.messages.read(versions.tolist())
         self._draft.prepare(sections)
         sentences = [sentence for section in sections if section.is_section for sentence in select_content(section)]
+
+        # The first one is the reason for the others.
+        sentences.sort(key=lambda each: -self._matches[each].score if each in self._matches else math.inf)
         return bool(sentences) and self._add_part(sentences)
 
     def _find_floor(self, best: float) -> float:
@@ -127,7 +130,7 @@ class SectionSelection:
             return False
 
         needed = [each for sentence in new for each in self._find_needed(sentence)]
-        return self._selection.add_sentences(list(dict.fromkeys(needed)), self._find_cause(section))
+        return self._selection.add_sentences(list(dict.fromkeys(needed)), self._find_cause(new[0].message))
 
     def _is_repeat(self, sentence: Sentence) -> bool:
         if self._request.min_relevance is not None:
