@@ -250,7 +250,7 @@ SELECTION_WEIGHTS = {
     "second hop": 0.5,  # The log odds of a certain hop, against those of all sentences of documents together.
     "doubtful hop": 1.5,  # The exponent of its probability: a hop costs a heading and the bridge too.
     "leftover": 2.0,  # Likewise after one that didn't fit: being short is no reason to get the last bytes.
-    "likely change": 0.3,  # From this share on, an earlier sentence is never shown without the later one.
+    "likely change": 0.2,  # From this share on, an earlier sentence is never shown without the later one.
     "reversal": 0.1,  # Likewise for a pinned line, if the later sentence tells of a change in its matter.
     "possible change": 0.03,  # From this on, the likeliest later one competes, with that share of the earlier's odds
     "missed change": 6.0,  # times this, since a needless line costs less than a missed change.

@@ -171,9 +171,11 @@ class Quotations:
                 self._selection.add_sentences([sentence, *rest], MATCH, max_bytes)
 
     def _find_possible_changes(self, sentence: Sentence) -> Iterator[tuple[Sentence, float]]:
-        """Yield the likeliest later statement, with its odds as a share of the earlier one's. Friends keep returning to
-        their subjects, so theirs need a sign of change."""
-        for later, share in self._later.find(sentence)[:1] if is_statement(sentence) else ():
+        """Yield the likeliest later statement that the text lacks, with its odds as a share of the earlier one's.
+        Friends keep returning to their subjects, so theirs need a sign of change."""
+        statements = self._later.find(sentence) if is_statement(sentence) else []
+        missing = [each for each in statements if each.sentence not in self._draft.sentences]
+        for later, share in missing[:1]:
             if Act.CHANGE in later.labels or not is_turn_between_people(self._corpus, sentence.message):
                 yield later, min(1, share * SELECTION_WEIGHTS["missed change"])
 
