@@ -120,7 +120,8 @@ def serve(
     of a cluster, or this process if the server has several. `embedder` is that of the settings, if it exists."""
     # The modules stay in memory, so the search for cycles need not visit their objects.
     gc.freeze()
-    gc.set_threshold(200_000, 50, 100)
+    # Collections are rare, but soon reach old objects: a message that has left a cache is a cycle with its sentences.
+    gc.set_threshold(200_000, 1, 1)
     process, node = (peers, None) if isinstance(peers, ServerProcess) else (None, peers)
     settings, clock = process.settings if process else loaded_settings.settings, SystemClock()
     if problem := find_propagator_problem():
