@@ -204,6 +204,8 @@ class Quotations:
         weights = SELECTION_WEIGHTS
         order = max((match.order for match in matches), default=0)
         bonus = weights["passage"] + weights["passage, for an order"] * order
+        if self._request.asks_for_several:  # A count needs one line for each of many occasions.
+            bonus -= weights["several"] * (1 - order)
         for lead, passage in self._list_long_forms(each.sentence for each in matches):
             own_scores = scores[lead.message]
             score = float(np.logaddexp.reduce([own_scores.get(each, -math.inf) for each in passage.sentences]))
