@@ -86,8 +86,11 @@ class TurnReader:
 
     def read(self, versions: Numbers) -> list[Turn]:
         """Return the turns of those versions in which a person speaks and that are still tracked, in this order."""
+        return self._create_turns(self._select_spoken(versions))
+
+    def _select_spoken(self, versions: Numbers) -> list[ItemState]:
         items = self._view.items(versions[isin_sorted(versions, self._memories)].tolist())
-        return self._create_turns([item for item in items if is_from_person(item) and quotes_event(item)])
+        return [item for item in items if is_from_person(item) and quotes_event(item)]
 
     def read_roots(self, roots: Iterable[int]) -> list[Turn]:
         return self.read(self._view.scope.visible_versions(np.fromiter(roots, np.int64)))
@@ -122,7 +125,7 @@ class TurnReader:
         self._wait_for_texts(memory.owner, int(column("born")[searched_versions].max(initial=0)))
         # Without names, the columns don't tell the person's messages from the assistant's.
         hits, _ = self._view.stores.texts.query(words, frozenset([memory.owner])).search(mask=mask, limit=3 * limit)
-        return self.read(hits)[:limit]
+        return self._create_turns(self._select_spoken(hits)[:limit])
 
     def read_conversation(self, turn: Turn) -> list[Turn]:
         """See `Archive.read_conversation`."""

@@ -14,6 +14,8 @@ MAX_GAP = 2
 """Messages about something else, after which a conversation has left a matter."""
 _MAX_SENTENCES = 12
 """What is read of one message."""
+_MAX_RETURN_CHARACTERS = 400
+"""A longer message brings its own matter, and shares rare words with many others by chance."""
 _MAX_LEAD = 12
 """Messages from the first about a matter to the one by which it is found again."""
 _POSSIBLE, _LIKELY, _CERTAIN = 0.15, 0.5, 0.8
@@ -65,6 +67,8 @@ def is_aside(sentence: AnnotatedSentence) -> bool:
 
 def may_return(turn: Turn) -> bool:
     """Return whether a message may take up a matter: an edit, a decision, or a short remark of no other kind."""
+    if len(turn.text.text) > _MAX_RETURN_CHARACTERS:
+        return False
     return any(read_wording(each).may_return or _is_remark(each) for each in list_sentences(turn))
 
 

@@ -56,10 +56,13 @@ def score_return(turn: Turn, matter: Matter, archive: Archive) -> float:
     signs = _read_message(turn) | _read_matter(matter) | _compare(turn, matter)
     words = passages.read_reference(turn) | passages.read_words(turn)
     shared = [term for term in words if term in matter.terms and term.isalpha()][:_MAX_CHECKED_WORDS]
-    # Most candidates would fail even if each shared word were rare, which saves a search for each word.
-    if (score := _add_up(signs | _weigh_words(turn, matter, dict.fromkeys(shared, 1)))) <= 0:
-        return score
-    shares = {term: _measure_share(words[term], matter, turn, archive) for term in shared}
+
+    # Each share takes a search. Most candidates fail before the last one, even if the other words were rare.
+    shares = dict.fromkeys(shared, 1.0)
+    for term in shared:
+        if (score := _add_up(signs | _weigh_words(turn, matter, shares))) <= 0:
+            return score
+        shares[term] = _measure_share(words[term], matter, turn, archive)
     return _add_up(signs | _weigh_words(turn, matter, shares))
 
 

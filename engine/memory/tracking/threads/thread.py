@@ -12,6 +12,7 @@ from engine.memory.tracking.threads.wording import MATTER_TERMS, MAX_CHARACTERS,
 from engine.memory.tracking.turns import Source, Turn
 from engine.text.english import threads as english
 from engine.text.labels.labels import Subject
+from engine.text.passages import Span
 
 _MAX_ANCHORS, _MAX_SORTS, _MAX_WORD_CHARACTERS = 30, 5, 30
 _MAX_TITLE_CHARACTERS, _MAX_NAME_CHARACTERS = 80, 240
@@ -88,8 +89,20 @@ def cut_title(sources: Sequence[Source], title: Set[str]) -> str:
 
 def _cut_text(text: str, title: Set[str]) -> str:
     words = list(re.finditer(r"\w+(?:['’-]\w+)*", text[:MAX_CHARACTERS]))
-    places = [each.span() for each in words if not title.isdisjoint(find_words(each[0]))] or [(0, len(text))]
-    return _shorten(text[places[0][0] : places[-1][1]], _MAX_NAME_CHARACTERS)
+    places = [(each.span(), terms) for each in words if (terms := title & find_words(each[0]).keys())]
+    if not places:
+        return _shorten(text, _MAX_NAME_CHARACTERS)
+
+    # A word of the title may also stand before it, as the year in a date does.
+    while places[0][1] <= set[str]().union(*(terms for _, terms in places[1:])) and _is_apart(text, places):
+        del places[0]
+    return _shorten(text[places[0][0][0] : places[-1][0][1]], _MAX_NAME_CHARACTERS)
+
+
+def _is_apart(text: str, places: Sequence[tuple[Span, Set[str]]]) -> bool:
+    """Return whether words with a meaning stand between the first two places."""
+    (_, end), (start, _) = (span for span, _ in places[:2])
+    return bool(find_words(text[end:start]))
 
 
 def choose_title(sources: Sequence[Source], turn: Turn) -> str:
