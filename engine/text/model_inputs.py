@@ -5,6 +5,8 @@ like any text, but few of its sentences are asked for by themselves, and they gi
 """
 
 import re
+from collections.abc import Callable
+from functools import partial
 from itertools import groupby
 
 from engine.text.analyzer import STOP_WORDS
@@ -39,13 +41,15 @@ def find_embedded_sentences(message: AnnotatedText) -> list[Span]:
     return spans[:_MAX_EMBEDDED_SENTENCES]
 
 
-def find_parsed_runs(message: AnnotatedText) -> list[Span]:
-    """Return the runs of sentences that may give a fact or a name.
+def find_parsed_runs(message: AnnotatedText, has_new_name: Callable[[str], bool] = lambda _: True) -> list[Span]:
+    """Return the runs of sentences that may give a fact or a name. Known names are linked without the parser, so a
+    detail of work needs a new one.
 
     >>> find_parsed_runs(AnnotatedText("How does it work? Thanks, Ada! I'm 34.", ""))
     [(18, 38)]
     """
-    runs = (list(group) for is_needed, group in groupby(message.sentences, _needs_parse) if is_needed)
+    groups = groupby(message.sentences, partial(_needs_parse, has_new_name=has_new_name))
+    runs = (list(group) for is_needed, group in groups if is_needed)
     return [(run[0].start, run[-1].end) for run in runs]
 
 
@@ -57,11 +61,13 @@ def _needs_vector(sentence: AnnotatedSentence) -> bool:
     return not _is_detail_of_work(sentence) or sentence.is_question or sentence.annotation.find_max(Ask) >= LIKELY
 
 
-def _needs_parse(sentence: AnnotatedSentence) -> bool:
+def _needs_parse(sentence: AnnotatedSentence, has_new_name: Callable[[str], bool]) -> bool:
     source = sentence.annotation.source if sentence.message.annotation else None
     if source is Attribution.FICTION:
         return False
-    return _may_have_name(sentence.text) or not (source or _is_detail_of_work(sentence) or _is_chat(sentence))
+    if _is_detail_of_work(sentence):
+        return _may_have_name(sentence.text) and has_new_name(sentence.text)
+    return _may_have_name(sentence.text) or not (source or _is_chat(sentence))
 
 
 def _is_detail_of_work(sentence: AnnotatedSentence) -> bool:

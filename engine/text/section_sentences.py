@@ -70,6 +70,19 @@ def find_parsed_sentences(
     return runs
 
 
+def may_introduce_name(sentence: str, lexicons: Sequence[Lexicon], dictionary: Dictionary) -> bool:
+    """Return whether a sentence has capitals that are neither a known name nor those of a common first word."""
+    words = list(_WORD.finditer(sentence))
+    names = list(_find_capitalized(sentence, words))
+    if names and names[0][0] == 0 and _is_common_word(words[0][0].lower(), dictionary):
+        del names[0][1][0]
+    return any(name and not any(lexicon.get(" ".join(name)) for lexicon in lexicons) for _, name in names)
+
+
+def _is_common_word(word: str, dictionary: Dictionary) -> bool:
+    return word not in GIVEN_NAMES and (word in STOP_WORDS or is_frequent(word) or dictionary(word))
+
+
 def _read(text: str, span: Span) -> str:
     """Return a sentence with the marks that enclose its first and last words."""
     start, end = span

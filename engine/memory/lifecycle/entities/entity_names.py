@@ -34,12 +34,13 @@ from engine.text.event_text import read_content, read_prose
 from engine.text.gazetteer import Lexicon
 from engine.text.label_matching import blank_spans
 from engine.text.machine_text import blank_machine_text
+from engine.text.model_inputs import find_parsed_runs
 from engine.text.parse_tree import ParsedText, Sentence
 from engine.text.parsing.names import Name, find_names, find_section_category
 from engine.text.parsing.parser import Parser
 from engine.text.passages import Span
 from engine.text.roles import read_role
-from engine.text.section_sentences import find_parsed_sentences, is_manual
+from engine.text.section_sentences import find_parsed_sentences, is_manual, may_introduce_name
 from engine.text.speakers import is_from_person
 from engine.text.spellings import find_abbreviations
 
@@ -52,7 +53,11 @@ def parse_events(context: StepContext, batch: Batch) -> InTurns[None]:
     if parser is None:
         return
     events = batch.events_with_memories
-    yield from parser.parse_messages([batch.messages[event.id] for event in events if is_from_person(event)])
+    for (owner, domain), turns in groupby(filter(is_from_person, events), lambda it: (it.owner, it.domain)):
+        lexicons = context.state.gazetteer.lexicons(owner, domain)
+        has_new_name = partial(may_introduce_name, lexicons=lexicons, dictionary=parser.is_common_word)
+        find_turn_runs = partial(find_parsed_runs, has_new_name=has_new_name)
+        yield from parser.parse_messages([batch.messages[event.id] for event in turns], find_turn_runs)
 
     sections = list(filter(is_section, events))
     manuals = _find_manuals(context, {section.stream for section in sections})
