@@ -109,6 +109,11 @@ TRAININGS: Mapping[str, Training] = {
         (*_SENTENCES, "engine/embedding/*", "training/calls/*", "training/records/*", *_CALL_READERS),
         ["engine/memory/context/calls/weights/*"],
     ),
+    "assertions": Training(
+        "train assertions --write",
+        (*_SENTENCES, *_MODELS, "training/assertions/*", "engine/text/assertions/**/*"),
+        ["engine/text/assertions/weights/*"],
+    ),
     # These only have to run. The first three were fitted on data sets of others, and the reader would take an hour.
     "weights": Training("train weights", (*_SEARCH, "training/chats/*")),
     "hops": Training("test tests/client/test_second_hop.py -k weights_are_fitted", (*_SEARCH, "training/hops.py")),

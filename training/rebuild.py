@@ -31,6 +31,10 @@ STEPS: Mapping[str, Step] = {
         ["words.npz", "estimates.npz", "figures.npz", "all-minilm-l6-v2@53aa51172d14.npz"],
     ),
     "reader": Step(["train reader"], ["reader.npz"]),
+    "assertions": Step(
+        ["train assertions --write"],
+        [f"{act}.npz" for act in "health instruction about taste goal decision todo amount forget".split()],
+    ),
     "corrections": Step(
         ["train corrections --write"], ["intent-words.npz", "intent-all-minilm-l6-v2@53aa51172d14.npz"]
     ),
