@@ -3,12 +3,14 @@
 from typing import Literal
 
 from engine.model.state import ItemState
-from memql.catalog.kinds import TRACKED_CATEGORIES, WORK_KINDS
+from memql.catalog.kinds import FINISHED_STATUSES, TRACKED_CATEGORIES, WORK_KINDS
 
 Sort = Literal["task", "goal", "amount", "thread", "statement"]
 TRACKED_KINDS = (*WORK_KINDS, "Insight")
 METHOD = "extractive"
 """The property `method` of a tracked item, by which queries tell it from what a person or a program wrote."""
+EXPIRED, CARRIED_OUT, NOT_CARRIED_OUT = "expired", "carried out by the agent", "tried by the agent"
+"""The property `result` of a tracked task whose end no message has told."""
 
 
 def read_sort(item: ItemState) -> str | None:
@@ -29,6 +31,16 @@ def read_first_memory(item: ItemState) -> str:
 
 def is_tracked(item: ItemState) -> bool:
     return read_sort(item) is not None
+
+
+def has_ended_silently(item: ItemState) -> bool:
+    """Return whether a task has its status from the time that has passed, or from a call of a tool."""
+    is_finished = item.properties.get("status") in FINISHED_STATUSES
+    return is_finished and item.properties.get("result") in (EXPIRED, CARRIED_OUT, NOT_CARRIED_OUT)
+
+
+def has_expired(item: ItemState) -> bool:
+    return has_ended_silently(item) and item.properties["result"] == EXPIRED
 
 
 def quotes_event(memory: ItemState) -> bool:

@@ -5,6 +5,7 @@ repeated.
 """
 
 import asyncio
+import math
 import threading
 from collections import OrderedDict
 from collections.abc import Callable, Iterator, Mapping, Sequence, Set
@@ -22,6 +23,7 @@ from engine.database.projections.worker import ProjectionWorker
 from engine.database.read.read_options import ReadOptions
 from engine.limits import Limits
 from engine.memory.lifecycle.backlog import AwaitedEvents
+from engine.memory.lifecycle.early_messages import MIN_BACKLOG
 from engine.memory.lifecycle.workers.filling_worker import FillingWorker
 from engine.memory.lifecycle.workers.mention_worker import MentionWorker
 from engine.memory.lifecycle.workers.worker import ConsolidationWorker, needs_consolidation
@@ -39,6 +41,8 @@ from memql.types.values import FOREVER
 MAX_WRITERS = 10_000
 """Principals whose last writes are remembered one by one."""
 _MAX_COMPARED_RECORDS = 1_000
+_SURELY_LATE = 2
+"""The multiple of a wait's limit from which an estimate shows that it is in vain."""
 _MIN_POLL_SECONDS, _MAX_POLL_SECONDS = 0.1, 0.25
 """Time between two looks at the progress of consolidation, unless it reports some. It grows with the time that the
 read has waited."""
@@ -230,6 +234,14 @@ class Readiness:
         if status and status.position >= status.target:
             self._waited_in_vain.clear()
         return 0 if principal.id in self._waited_in_vain else self._limits.recent_memory_wait_ms
+
+    def describe_long_backlog(self, principal: Principal) -> str | None:
+        """Return a notice with the principal's progress, if a wait for its memories would surely run out."""
+        count, seconds = self._consolidation.measure_backlog(principal.id) if self._consolidation else (0, 0)
+        if count < MIN_BACKLOG or seconds < _SURELY_LATE * self._limits.memory_wait_ms / 1000:
+            return None
+        minutes = math.ceil(seconds / 60)
+        return f"{count:,} of your messages become memories in about {minutes:,} min; until then only their words count"
 
     def note_recent_memories(self, principal: Principal, *, are_missing: bool) -> None:
         """Note how the wait of a search for recent memories has ended."""

@@ -589,6 +589,7 @@ ADDED_STATE = MappingProxyType(
         "unread_after": "integer",
         "unread_through": "integer",
         "statements_since": "integer",
+        "guesses_checked": "integer",
         "revised_position": "integer",
         "ignored_sentences": "integer",
         FICTION_STATE: "integer",
@@ -626,7 +627,8 @@ STATE = MappingProxyType(
 which the events of a stream have been consolidated, `facts_read` that up to which a language model has found their
 facts. The highest `tracked_position` among the streams of an owner and domain is the position up to which their tasks,
 amounts, goals and threads are up to date, and the lowest `statements_since` is that from which their statements are
-stored. The highest `reread_through` is the last version of a memory from before the reader that was read again.
+stored. One of them has `guesses_checked` once these items have passed the classifier of assertions.
+The highest `reread_through` is the last version of a memory from before the reader that was read again.
 The events after `unread_after`, up to `unread_through`, were consolidated without a language model.
 Those that begin with `run_` count the results of a run of consolidation.
 `linked_position` is the position up to which the relations of a document are up to date.

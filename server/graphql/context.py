@@ -386,6 +386,16 @@ class Context:
         notice = f"{result.problems[0].message}; with `waitForMemories: true`, the search waits for the others"
         return options, [] if is_off else [notice]
 
+    async def describe_long_backlog(self) -> str | None:
+        """Return a notice if the caller's events will take far longer than a read may wait for them."""
+        tenant = await self.get_tenant(for_write=False)
+        if isinstance(tenant, Refusal) or self._reads_replica:
+            return None
+
+        notice = tenant.readiness.describe_long_backlog(self.principal)
+        self.lacks_recent_memories |= notice is not None
+        return notice
+
     @property
     def waits_for_model(self) -> bool:
         """Whether a failure of the language model delays the caller's own events, in the tenant that was read."""

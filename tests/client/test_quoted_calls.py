@@ -82,16 +82,28 @@ def test_a_to_do_says_that_the_agent_has_acted_on_its_message(ann, result, is_no
     assert ("perhaps done: the agent has acted" in text) is is_noted
 
 
-@pytest.mark.parametrize("result", [{"status": "booked"}, {"error": "None is left."}])
-def test_an_order_to_the_agent_is_listed_as_no_to_do(ann, result):
+@pytest.mark.parametrize(
+    ("result", "status"), [({"status": "booked"}, "done"), ({"error": "None is left."}, "abandoned")]
+)
+def test_an_order_to_the_agent_is_listed_as_no_to_do(ann, result, status):
     ann.add(to_turn("Book the Cargo Mule for 2 days", ("book_bike", {"name": "Cargo Mule"}, result)))
     ann.add("I need to call the plumber.", conversation="other")
-    assert len(ann.tasks()) == 2
 
     text = ann.context("What's still on my to-do list?").text
 
     assert "Call the plumber (said" in text
     assert "Cargo Mule (said" not in text
+    assert [task.status for task in ann.tasks(status=None)] == [status, "open"]
+
+
+def test_an_order_is_done_when_its_call_arrives_later(ann):
+    order, *rest = to_turn("Book the Cargo Mule for 2 days", ("book_bike", {"name": "Cargo Mule"}, {"status": "ok"}))
+    ann.add(order)
+    assert len(ann.tasks()) == 1
+
+    ann.add(rest)
+
+    assert ann.tasks() == []
 
 
 def test_other_requests_and_other_users_get_no_calls(ann, memql_db):

@@ -90,6 +90,8 @@ class ReadView:
     """When the read began, in microseconds, whatever times it asks for."""
     prompt_rules: PromptRules = NO_PROMPT_RULES
     count_unembedded: Callable[[Mask], int] = lambda _: 0
+    select_early_messages: Callable[[ReadView], Numbers] = lambda _: np.empty(0, np.int64)
+    """Returns the principal's events that a search may find in place of the memories that they still lack."""
     is_as_of: bool = False
     """Whether the request has named the position, or its time."""
     redact: Callable[[ItemState], ItemState] | None = None

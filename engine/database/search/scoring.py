@@ -5,7 +5,7 @@ Own items and those that others have shared get their candidates separately, so 
 
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
-from functools import partial
+from functools import cached_property, partial
 
 import numpy as np
 
@@ -147,11 +147,18 @@ class SearchScorer:
             self._section_matches[key] = match_sections(self._view, words, dense_ids)
         return self._section_matches[key]
 
+    @cached_property
+    def _early_messages(self) -> DenseIds:
+        return self._view.select_early_messages(self._view)
+
     def _fill_cosines(self, signal: Signal, own: Signal, dense_ids: DenseIds) -> Scores:
-        """Return the scores of a signal of meaning, with estimates for the sections that have no vector. `own` is the
-        signal of their own vectors."""
+        """Return the scores of a signal of meaning, with estimates for the sections and messages that wait for their
+        vectors. `own` is the signal of their own vectors."""
         cosines = (signal.calibrated_scores or signal.scores)(dense_ids)
-        lacks_vector = (own.scores(dense_ids) == 0) & self._view.stores.texts.traits.are_sections(dense_ids)
+        may_wait = self._view.stores.texts.traits.are_sections(dense_ids)
+        if (are_events := self._view.scope.columns.are_of_kinds(dense_ids, ["Event"])).any():
+            may_wait |= are_events & np.isin(dense_ids, self._early_messages)
+        lacks_vector = (own.scores(dense_ids) == 0) & may_wait
         if not lacks_vector.any():
             return cosines
         return estimate_cosines(cosines, ~lacks_vector, self._match_sections(dense_ids))

@@ -22,7 +22,7 @@ from engine.memory.context.history import History
 from engine.memory.context.messages import Sentence
 from engine.memory.context.model_notes import add_note_matches, match_notes
 from engine.memory.context.needs import list_needs
-from engine.memory.context.passages import measure_length, read_passage_signals
+from engine.memory.context.passages import fill_cosines, measure_length, read_passage_signals
 from engine.memory.context.request import Request
 from engine.model.documents import is_section
 from engine.model.state import ItemState
@@ -126,6 +126,7 @@ def _score_messages(
     needs, shares, rows = _read_needs(request), corpus.words.word_shares, hits.find_rows(sentences)
     terms = frozenset(shares)
     words = np.array([math.fsum(map(shares.__getitem__, each.terms & terms)) for each in sentences])
+    cosines = fill_cosines(corpus, sentences, cosines, words)
     _, messages = np.unique([each.message.item.dense for each in sentences], return_inverse=True)
     best_cosines = np.full(len(sentences), -np.inf)
     np.maximum.at(best_cosines, messages, cosines)

@@ -18,7 +18,7 @@ from engine.memory.reads.doubts import Doubt, read_doubts
 from engine.memory.reads.overrides import find_overrides
 from engine.model.local_time import to_local, utc_offset
 from engine.model.state import ItemState
-from engine.model.tracked_items import read_sort
+from engine.model.tracked_items import has_ended_silently, read_sort
 from engine.text.time_expressions import has_time_phrase
 from memql.catalog.kinds import FINISHED_STATUSES
 from memql.text.cleaning import clean_message
@@ -91,7 +91,7 @@ class Changes:
         for item in (each for each in items.values() if each.version > 1):
             title, status, value, unit = map(item.properties.get, ("title", "status", "value", "unit"))
             is_only_source = len(select_sources(self._items[message][item.root][1])) == 1
-            if is_only_source and status in FINISHED_STATUSES:
+            if is_only_source and status in FINISHED_STATUSES and not has_ended_silently(item):
                 yield Note(item, f"{NO_LONGER_TRUE}: “{title}” is {status}", sentences)
             elif is_only_source and "value" in find_overrides(view, item):
                 yield Note(item, f"{CORRECTED}: {value} {unit}", sentences)

@@ -14,6 +14,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from engine.database.projections.vectors.nearest import UnitVectors
+from engine.database.search.section_signals import estimate_cosines
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.messages import Message, Sentence, find_phrases
 from engine.memory.context.needs import Need, match_needs
@@ -109,7 +110,8 @@ def read_passage_signals(
 
     words, need_words, rare_words, phrase_words, message_words, lengths, rules = np.array(table).T
     vectors = _average_vectors(corpus, sentences, rows)
-    times = np.array([passage.sentences[0].message.item.valid_from for passage in numbers])
+    firsts = [passage.sentences[0] for passage in numbers]
+    times = np.array([sentence.message.item.valid_from for sentence in firsts])
     signals = {
         "words of its passage": words,
         "words of one need": np.maximum(need_words - words, 0),
@@ -117,11 +119,21 @@ def read_passage_signals(
         "phrases of its passage": phrase_words,
         "words of its message": message_words,
         "length of its passage": lengths,
-        "meaning of its passage": _match_meanings(corpus, vectors),
+        "meaning of its passage": fill_cosines(corpus, firsts, _match_meanings(corpus, vectors), words),
         "rule in its passage": np.sqrt(rules),
         "later reports": np.log1p(_count_later_reports(vectors, times, words)),
     }
     return {name: values[rows] for name, values in signals.items()}
+
+
+def fill_cosines(
+    corpus: Corpus, sentences: Sequence[Sentence], cosines: NDArray[np.float64], word_shares: NDArray[np.float64]
+) -> NDArray[np.float64]:
+    """Return the cosines, with estimates for the messages that are no memories yet, and so have no vectors."""
+    has_vector = np.array([sentence.message.item.kind != "Event" for sentence in sentences])
+    if corpus.query.vector is None or has_vector.all() or not len(corpus.view.select_early_messages(corpus.view)):
+        return cosines
+    return estimate_cosines(cosines.astype(np.float32), has_vector, word_shares.astype(np.float32)).astype(np.float64)
 
 
 def _add_values(values: Mapping[str, float], terms: Iterable[str]) -> float:

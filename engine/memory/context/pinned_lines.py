@@ -31,11 +31,14 @@ from engine.memory.reads.profile_items import Trait, find_profile_items, read_pi
 from engine.model.instruction_scope import RequestedScope, is_in_scope, read_scope
 from engine.model.state import ItemState
 from engine.model.tracked_items import read_sort
+from engine.text.assertions import is_plain_message, measure_certainty
+from engine.text.english.statements import HEALTH
 from engine.text.labels.labels import Act
 from engine.text.time_expressions import DAY
 from memql.catalog.kinds import PINNED
 
 _NO_CONDITION = Condition()
+_MIN_HEALTH_CERTAINTY = 0.65
 _PASSING_DAYS = 60
 """For so long after its last mention, a passing ailment stays pinned."""
 
@@ -105,9 +108,19 @@ def find_pinned_lines(own: OwnStatements, facts: Sequence[ProfileStatement], sco
         line
         for line in lines
         if line.fact or line.is_chosen or line.is_instruction or not line.sentences[0].terms <= known_terms
+        if not _is_doubtful_health(line)
         if not (line in styles and any(_overrides(each, line, scope) for each in styles))
     ]
     return sorted(lines, key=lambda line: (not line.is_chosen, line.is_instruction))
+
+
+def _is_doubtful_health(line: PinnedLine) -> bool:
+    """Only an allergy or a medicine is worth a line that may be about a pet, a colleague or one bad day."""
+    sentence = line.sentences[0]
+    if line.is_chosen or line.fact or line.condition is _NO_CONDITION or line.condition.vital >= MAY_BE_VITAL:
+        return False
+    is_plain = is_plain_message(sentence.message) or sentence.has(HEALTH)
+    return not is_plain and measure_certainty(sentence, Act.HEALTH) < _MIN_HEALTH_CERTAINTY
 
 
 def explain_line(line: PinnedLine) -> list[Sentence]:

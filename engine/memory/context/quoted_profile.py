@@ -9,7 +9,7 @@ from engine.database.search.passages import NO_PASSAGE_QUERY
 from engine.memory.context.changes import Changes
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.messages import Sentence, find_terms
-from engine.memory.context.pinned_lines import find_pinned_lines
+from engine.memory.context.pinned_lines import PinnedLine, explain_line, find_pinned_lines
 from engine.memory.context.profile_facts import ProfileStatement, find_profile_statements
 from engine.memory.context.statements.own_statements import OwnStatement, OwnStatements
 from engine.memory.context.statements.reading import CIRCUMSTANCES
@@ -17,6 +17,7 @@ from engine.memory.context.statements.statement import KINDS, OTHER_TOPIC
 from engine.memory.context.statements.tastes import SUBJECTS, read_things
 from engine.memory.profiles.profile import Profile, Quotation
 from engine.memory.profiles.sections import Section
+from engine.text.assertions import is_sure
 from engine.text.labels.labels import LASTING, TASKS, Act, Ask
 from memql.catalog.kinds import FINISHED_STATUSES, MODEL_LABELS
 from memql.catalog.predicates import PREDICATES
@@ -28,6 +29,15 @@ _SECTIONS = {
     Act.HEALTH: Section.CONSTRAINTS, Act.INSTRUCTION: Section.INSTRUCTIONS, Act.TASTE: Section.PREFERENCES,
     Act.ABOUT: Section.ABOUT, Act.GOAL: Section.PLANS, Act.DECISION: Section.PLANS,
 }  # fmt: skip
+_ASSERTED_ACTS = {
+    Section.ABOUT: (Act.ABOUT,),
+    Section.CONSTRAINTS: (Act.HEALTH, Act.TASTE),
+    Section.PREFERENCES: (Act.TASTE,),
+    Section.PEOPLE: (Act.ABOUT,),
+    Section.CONNECTIONS: (Act.ABOUT,),
+    Section.PLANS: (Act.GOAL, Act.DECISION),
+}
+"""What the sentence of a fact must surely do, for the fact to be in a section."""
 _TOPIC_ORDER = {topic: rank for rank, topic in enumerate([*CIRCUMSTANCES, *(it.name.lower() for it in SUBJECTS)])}
 
 
@@ -44,8 +54,11 @@ def add_quotations(view: ReadView, profile: Profile) -> Profile:
     facts = [each for each in facts if not each.is_always or each.line.fact.root in pinned_roots or each.line.doubts]
     facts = select_describing(own, facts, statements, changes)
     statements = [each for each in statements if not each.is_pinned or each.item.root in pinned_roots]
+    texts = {line.item.root: text for line in pinned if (text := _explain_rule(line))}
     quotations = [
-        Quotation(_find_section(each), each.topic, each.text, each.sentence.message.item, each.item)
+        Quotation(
+            _find_section(each), each.topic, texts.get(each.item.root, each.text), each.sentence.message.item, each.item
+        )
         for each in select_distinct(view, statements, facts, changes)
     ]
     quoted = {each.item.root for each in quotations}
@@ -56,6 +69,12 @@ def add_quotations(view: ReadView, profile: Profile) -> Profile:
     )
     quotations.sort(key=lambda each: _TOPIC_ORDER.get(each.subject, len(_TOPIC_ORDER)))
     return replace(profile, lines=[each.line for each in facts], quotations=quotations)
+
+
+def _explain_rule(line: PinnedLine) -> str | None:
+    """Return a rule with the sentences that say what it is about; None if it needs none."""
+    sentences = sorted(explain_line(line), key=lambda each: each.number) if not line.fact else []
+    return " ".join(each.text for each in sentences) if len(sentences) > len(line.sentences) else None
 
 
 def _find_section(statement: OwnStatement) -> Section | None:
@@ -78,7 +97,8 @@ def select_distinct(
         is_repeat |= each.kind is Act.TASTE and each.sentence in liked
         goals = changes.find_items(each.sentence) if each.kind is Act.GOAL else ()
         has_changed = any(later or goal.properties.get("status") in FINISHED_STATUSES for goal, later in goals)
-        if each.is_pinned or each.is_corrected or not (is_repeat or has_changed or counts[place] >= limit):
+        is_needless = is_repeat or has_changed or counts[place] >= limit
+        if each.is_pinned or each.is_corrected or (not is_needless and is_sure(each.sentence, each.kind)):
             counts[place] += 1
             shown.append(terms)
             yield each
@@ -115,6 +135,12 @@ def _is_lasting(fact: ProfileStatement, changes: Changes) -> bool:
     line, sentence = fact.line, fact.sentence
     if MODEL_LABELS in line.fact.properties:
         return True
+
+    is_certain = line.is_essential and line.fact.properties.get("predicate") in PREDICATES
+    asserted_acts = () if is_certain else _ASSERTED_ACTS.get(line.section, ())
+    if asserted_acts and not any(is_sure(sentence, act) for act in asserted_acts):
+        return False
+
     if line.section in (Section.RECENT, Section.PLANS):
         items = (item for item, _ in changes.find_items(sentence))
         is_elsewhere = any(item.kind == "Insight" or item.properties.get("status") == "abandoned" for item in items)
@@ -124,7 +150,6 @@ def _is_lasting(fact: ProfileStatement, changes: Changes) -> bool:
         return not (is_elsewhere or Ask.DRAFT in sentence.labels) and (is_life or not sentence.message.annotation)
     minimum = _MIN_READ_LASTING if sentence.message.annotation else _MIN_LASTING
     is_passing = _find_agreement(sentence, (*LASTING, Act.INSTRUCTION)) < minimum
-    is_certain = line.is_essential and line.fact.properties.get("predicate") in PREDICATES
     return not (line.section is Section.ABOUT and is_passing and not is_certain)
 
 

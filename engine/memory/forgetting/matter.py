@@ -93,9 +93,22 @@ class Matter:
         self.add_places((), places)
 
 
-def is_possible(plea: Plea) -> bool:
-    """Return whether a plea could count, if it had the best of matters and replies. Only then is that looked for."""
-    return measure_plea(plea, Candidate({"secret": 0.6, "meaning": 0.7}), {"promise": 1}) >= _POSSIBLE_PLEA
+def is_possible(plea: Plea, replies: Sequence[str]) -> bool:
+    """Return whether a plea could count with these replies, if it had the best of matters. Only then is that looked
+    for, which takes vectors of many sentences."""
+    return _measure_at_best(plea, replies) >= _POSSIBLE_PLEA
+
+
+def may_hide(plea: Plea, replies: Sequence[str]) -> bool:
+    """Return whether it could even be clear enough to hide something without a proposal."""
+    return _measure_at_best(plea, replies) >= _CLEAR_PLEA
+
+
+def _measure_at_best(plea: Plea, replies: Sequence[str]) -> float:
+    texts = [normalize(each[:_REPLY_CHARACTERS]) for each in replies]
+    has_promise = bool(texts and (plea.language or words.PROMISE.search(" ".join(texts))))
+    signals = {"promise": has_promise, "assent": not has_promise and any(map(words.ASSENT.match, texts))}
+    return measure_plea(plea, Candidate({"secret": 0.6, "meaning": 0.7}), signals)
 
 
 def measure_plea(plea: Plea, anchor: Candidate, reply: Mapping[str, float]) -> float:

@@ -17,9 +17,10 @@ from engine.memory.tracking.turns import PhraseModel
 from engine.text.analyzer import STOP_WORDS
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
 from engine.text.annotation import Annotation, Attribution, SentenceAnnotation, SpanKind
+from engine.text.assertions import MIN_CERTAINTIES, is_plain_message, measure_certainty
 from engine.text.english import pleas as words
 from engine.text.labels.features import MAX_CHARACTERS
-from engine.text.labels.labels import MIN_PROBABILITY, Act, Ask
+from engine.text.labels.labels import Act, Ask
 from engine.text.languages.cues import has_cue, split_local_clauses
 from engine.text.languages.detection import OTHER, find_language
 
@@ -31,6 +32,10 @@ _UNASSERTED, _SURELY_UNASSERTED = (Attribution.MATERIAL, Attribution.FICTION), 0
 """A line of a story or a paste asks for nothing. The threshold is high, since a missed request keeps a secret."""
 _POSSIBLE_LOCAL, _CERTAIN_LOCAL = 0.1, 0.9
 """In other languages: for a look at each clause, and from which the label alone shows that memory is meant."""
+_MIN_WORDS_IN_CHAT, _MIN_WORDS_IN_WORK = 0.01, 0.05
+"""The probability by its words that a sentence needs beside the reader's label: in a short message, and in a longer."""
+_AGREEING = 0.85
+"""The reader's probability from which it needs no clear label of the words."""
 _MIN_PROBABILITY, _MAX_CLAUSES = 0.01, 8
 _SHORT_WORDS, _SHORT_CHARACTERS = 6, 200
 
@@ -139,10 +144,9 @@ def _read_sentence(
     # Of doubtful fiction, the annotation has no labels.
     read = annotation if annotation and annotation.is_asserted else None
     probability = read[Act.FORGET] if read else 0
-    # The reader's label spreads to neighbouring sentences, so the words of this one must allow it.
-    is_labelled = sentence.labels[Act.FORGET] >= (_MIN_PROBABILITY if probability >= _LIKELY else MIN_PROBABILITY)
+    is_labelled = is_conceivable(sentence) if probability >= _LIKELY else Act.FORGET in sentence.labels
     is_possible = read is None or probability >= _POSSIBLE
-    if not (is_labelled or (is_possible and words.PLAIN_REQUEST.search(normalize(sentence.text)))):
+    if not (is_labelled or (is_possible and has_plain_form(sentence))):
         return
     text = _read_own_words(sentence)
     edges = pairwise([0, *(each.end() for each in words.CLAUSE_BREAK.finditer(text)), len(text)])
@@ -152,6 +156,8 @@ def _read_sentence(
         leads = {it: lead for it, lead in leads.items() if not (words.NO_REQUEST.search(it) or words.SAID.search(lead))}
     plain = [each for each in leads if words.PLAIN_REQUEST.search(each)]
     if not (plain or (is_labelled and leads)):
+        return
+    if annotation and not _is_credible(sentence, annotation, plain):
         return
     labels = {each: model.classify(each)[Act.FORGET] for each in (plain or [*leads])[:_MAX_CLAUSES]}
     spans = [each for each in (read and read.spans) or () if each.kind is SpanKind.FORGET]
@@ -167,6 +173,31 @@ def _read_sentence(
         if read:
             signals["reader"] = _to_logit(probability)
         yield _Clause(sentence, leads[clause], clause, signals, targets)
+
+
+def has_plain_form(sentence: AnnotatedSentence) -> bool:
+    return words.PLAIN_REQUEST.search(normalize(sentence.text)) is not None
+
+
+def is_conceivable(sentence: AnnotatedSentence) -> bool:
+    """Return whether the words of a sentence allow the reader's label, which spreads to neighbouring sentences."""
+    minimum = _MIN_WORDS_IN_CHAT if is_plain_message(sentence.message) else _MIN_WORDS_IN_WORK
+    return sentence.labels[Act.FORGET] >= minimum
+
+
+def _is_credible(sentence: AnnotatedSentence, annotation: SentenceAnnotation, plain_clauses: Sequence[str]) -> bool:
+    """Return whether a sentence has the evidence that a plea needs among messages of work. These often say "remove" of
+    a draft, and "I want this on record" shares its words with a plea."""
+    is_plain = is_plain_message(sentence.message)
+    label = sentence.labels[Act.FORGET]
+    if not annotation.is_asserted:
+        cues = words.MEMORY, words.SAYING, words.CONVERSATION
+        return is_plain or label >= _CERTAIN or any(cue.search(each) for cue in cues for each in plain_clauses)
+
+    rests_on_doubtful_label = not plain_clauses and _LIKELY <= annotation[Act.FORGET] < _AGREEING and label < _LIKELY
+    if not rests_on_doubtful_label:
+        return True
+    return is_plain and measure_certainty(sentence, Act.FORGET, annotation) >= MIN_CERTAINTIES[Act.FORGET]
 
 
 def _read_local_sentence(sentence: AnnotatedSentence, model: PhraseModel, language: str) -> Iterator[_Clause]:

@@ -18,6 +18,7 @@ from engine.text.gazetteer import ORGANIZATION
 
 _EVENTS_PER_READ = 16
 """Events that are read at once: each can have a long text."""
+_MIN_TIMED_EVENTS = 64
 _EVENTS_PER_SCAN = 4_096
 """Events whose owners are compared at once. Usually the first few decide, of a million during an import."""
 
@@ -132,6 +133,29 @@ class Backlog:
         while start < len(self.events):
             yield self.events[start : start + size]
             start, size = start + size, size * 4
+
+
+class BacklogPace:
+    """The seconds that an event takes, since the backlog was last empty."""
+
+    def __init__(self) -> None:
+        self.seconds_per_event = 0.0
+        """It is 0 until enough events are done."""
+        self._started_at: float | None = None
+        self._count = 0
+
+    def add(self, now: float, count: int, remaining: int) -> None:
+        """Note that a batch is done. The first one doesn't count, since it loads the models."""
+        if not remaining:
+            self.seconds_per_event = 0.0
+            self._started_at = None
+        elif self._started_at is None:
+            self._started_at = now
+            self._count = 0
+        else:
+            self._count += count
+            if self._count >= _MIN_TIMED_EVENTS:
+                self.seconds_per_event = (now - self._started_at) / self._count
 
 
 def read_first_batch(view: ReadView, dense_ids: Numbers) -> list[ItemState]:

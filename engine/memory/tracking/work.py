@@ -30,7 +30,7 @@ def is_work(sentence: SentenceAnnotation) -> bool:
 
 def belongs_to_work(turn: Turn, sentence: AnnotatedSentence) -> bool:
     """Return whether a sentence is said during work, and is neither a plain request to track something nor an aside."""
-    if english.TRACKING_REQUEST.search(fold(sentence.sincere_words)) or _follows_request(turn, sentence):
+    if asks_to_track(turn, sentence):
         return False
     # The reader takes "Write a reminder to the team" for a chore. The linear classifier goes by its verb.
     is_order = sentence.labels[Ask.DRAFT] >= _SURE and not english.DUTY.search(fold(sentence.text))
@@ -38,6 +38,11 @@ def belongs_to_work(turn: Turn, sentence: AnnotatedSentence) -> bool:
         return True
     earlier = [it for each in _iterate_recent(turn) if each.is_by_person for it in _list_work(each)]
     return bool(earlier) and not _is_aside(turn, sentence, has_material=not all(each.is_asserted for each in earlier))
+
+
+def asks_to_track(turn: Turn, sentence: AnnotatedSentence) -> bool:
+    """Return whether the writer plainly asks for a reminder, or for an entry in a list."""
+    return bool(english.TRACKING_REQUEST.search(fold(sentence.sincere_words))) or _follows_request(turn, sentence)
 
 
 def _follows_request(turn: Turn, sentence: AnnotatedSentence) -> bool:

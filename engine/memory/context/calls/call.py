@@ -5,7 +5,7 @@
 What went wrong or didn't happen comes first, where neither arguments nor a result can put anything.
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from functools import cached_property
 from typing import Any
 
@@ -24,6 +24,8 @@ from memql.text.shell_files import is_edit, remove_scripts
 
 _ARGUMENTS_SHARE = 0.45
 _TOOL_CHARACTERS, _COMMAND_CHARACTERS, _ERROR_CHARACTERS = 80, 140, 200
+_MAX_READ_CALLS = 10
+"""The last calls for a message that are read. An agent looks things up before it acts."""
 
 
 class Call:
@@ -132,6 +134,14 @@ def read_calls(view: ReadView, versions: Iterable[int]) -> list[Call]:
     """Return those of these visible calls whose tools may reach a prompt."""
     calls = map(Call, filter(is_call, view.items(versions)))
     return [call for call in calls if view.catalog.settings.reads_tool(call.stored.tool)]
+
+
+def read_last_calls(view: ReadView, memories: Sequence[int]) -> list[Call]:
+    """Return the last calls that the agent has made for the messages of the memories with these roots."""
+    messages = view.expand(memories, "out", ["DERIVED_FROM"]).ends
+    derived = view.expand(messages, "in", ["DERIVED_FROM"]).ends
+    calls = view.scope.visible_versions(derived[view.scope.columns.are_of_kinds(derived, [CALL_KIND])])
+    return read_calls(view, calls[calls > 0][-_MAX_READ_CALLS:].tolist())
 
 
 def _collect_identifiers(value: Any) -> frozenset[str]:

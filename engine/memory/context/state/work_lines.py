@@ -7,20 +7,16 @@ from functools import cached_property
 
 from engine.database.read.time_zones import format_due
 from engine.database.read.tracked_items import SentenceLink, list_own_versions, read_sentence_links, select_sources
-from engine.memory.context.calls.call import Call, read_calls
+from engine.memory.context.calls.call import Call, read_last_calls
 from engine.memory.context.messages import find_terms
 from engine.memory.context.state.own_items import OwnItems
 from engine.memory.context.state_lines import StateLine, format_days
 from engine.model.state import ItemState
-from engine.text.english import plain_forms as english
-from engine.text.folding import fold
 from engine.text.time_expressions import DAY
 from memql.catalog.kinds import CALL_KIND, FINISHED_STATUSES
 from memql.types.values import EARLIEST, FOREVER, iso, micros
 
 _MAX_QUOTED_CHARACTERS = 160
-_MAX_READ_CALLS = 10
-"""The last calls for a message that are read. An agent looks things up before it acts."""
 _STALE_DAYS = 7
 """A reminder that was due longer ago comes last. Few people say that they have taken the bread out."""
 _UNFINISHED = "NOT w.status IN ['done', 'abandoned']"
@@ -59,9 +55,8 @@ class WorkLists:
             for item in tracked
             if _read_terms(item) not in titles and item.valid_from > finished_at.get(_read_terms(item), -FOREVER)
         ]
-        listed = [item for item in distinct if _is_finished(item) or not self._is_order(item)]
-        self._has_omissions = len(listed) < len(tracked)
-        unfinished = (item for item in (*written, *listed) if not _is_finished(item))
+        self._has_omissions = len(distinct) < len(tracked)
+        unfinished = (item for item in (*written, *distinct) if not _is_finished(item))
         self._items = sorted(unfinished, key=self._rank)
 
     def list_to_dos(self) -> WorkList:
@@ -116,16 +111,6 @@ class WorkLists:
                 text = " ".join(each.text for each in sentences)[:_MAX_QUOTED_CHARACTERS]
                 yield f"(perhaps done or changed: on {self._own.to_day(self._read_time(link))} the user said “{text}”)"
 
-    def _is_order(self, item: ItemState) -> bool:
-        """Return whether a task was an order to the agent, which reads like a note to oneself. The agent has then tried
-        to carry it out, and the user has neither called it their own duty nor asked to track it."""
-        if all(call.stored.is_read_only for call in self._read_calls(item)):
-            return False
-
-        sources = select_sources(self._links.get(item.root, ()))
-        texts = [fold(sentence.text) for link in sources for sentence in self._own.read_sentences(link)]
-        return not any(english.DUTY.search(text) or english.TRACKING_REQUEST.search(text) for text in texts)
-
     def _note_deed(self, item: ItemState) -> Iterator[str]:
         """The tool may have done the task, or only have stored it."""
         if any(call.may_have_written for call in self._read_calls(item)):
@@ -136,12 +121,8 @@ class WorkLists:
         if self._kind != "Task" or item.properties.get("is_reminder") or not self._has_calls:
             return []
 
-        view = self._own.view
-        memories = [link.memory for link in select_sources(self._links.get(item.root, ()))]
-        messages = view.expand(memories, "out", ["DERIVED_FROM"]).ends
-        derived = view.expand(messages, "in", ["DERIVED_FROM"]).ends
-        calls = view.scope.visible_versions(derived[view.scope.columns.are_of_kinds(derived, [CALL_KIND])])
-        return read_calls(view, calls[calls > 0][-_MAX_READ_CALLS:].tolist())
+        sources = select_sources(self._links.get(item.root, ()))
+        return read_last_calls(self._own.view, [link.memory for link in sources])
 
     @cached_property
     def _has_calls(self) -> bool:

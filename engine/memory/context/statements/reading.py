@@ -9,6 +9,7 @@ from engine.memory.context.messages import Sentence, find_terms
 from engine.memory.context.statements import instructions, tastes
 from engine.memory.context.statements.statement import KINDS, OTHER_TOPIC, FindNeighbour, Statement
 from engine.text.announcements import can_instruct
+from engine.text.assertions import is_sure
 from engine.text.english import circumstances as english
 from engine.text.english import cues
 from engine.text.english.sincerity import CONDITION
@@ -48,7 +49,10 @@ def read_statement(sentence: Sentence, find_neighbour: FindNeighbour) -> Stateme
     """Return the statement of a person's sentence, by the first of `KINDS` that it is."""
     annotation, subjects = sentence.annotation, list(sentence.labels.select(Subject))
     is_instruction = instructions.is_lasting(sentence) and is_stated(sentence, Act.INSTRUCTION)
+    is_instruction = is_instruction and is_sure(sentence, Act.INSTRUCTION)
     is_health = annotation[Act.HEALTH] >= SELECTION_WEIGHTS["standing health"] and is_stated(sentence, Act.HEALTH)
+    # The plain wordings of an allergy count wherever they stand.
+    is_health = is_health and (sentence.has(HEALTH) or is_sure(sentence, Act.HEALTH))
     if is_health and not (is_instruction and sentence.labels[Act.INSTRUCTION] > sentence.labels[Act.HEALTH]):
         return Statement(sentence, Act.HEALTH, "health", subjects)
     if is_instruction:

@@ -6,14 +6,16 @@ says what was hidden for it, so nothing else has to survive a restart.
 
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
+from itertools import dropwhile, takewhile
 
 import numpy as np
 import structlog
 
 from engine.database.read.read_view import ReadView
 from engine.memory.forgetting.chat_reader import CHAT_EVENTS
-from engine.memory.forgetting.matter import is_possible
-from engine.memory.forgetting.pleas import find_plea
+from engine.memory.forgetting.matter import is_possible, may_hide
+from engine.memory.forgetting.pleas import MAX_MESSAGE_CHARACTERS, find_plea, has_plain_form, is_conceivable
+from engine.memory.lifecycle.annotation_step import read_surroundings
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext, is_temporary
 from engine.memory.lifecycle.forgetting.off_record import plan_staying_off_record
 from engine.memory.lifecycle.forgetting.plea_planner import PleaPlanner, annotate_request
@@ -32,7 +34,10 @@ from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError, describe_for_log
 from engine.runtime.turns import InTurns
 from engine.text.annotated_text import AnnotatedText
+from engine.text.annotation import Surroundings
+from engine.text.assertions import is_plain_message
 from engine.text.event_text import read_content
+from engine.text.labels.labels import Act
 from engine.text.speakers import Authorship, is_from_person, judge_authorship
 from memql.compiler import Store
 
@@ -98,14 +103,64 @@ def _carry_out(
 
 
 def _has_plea(context: StepContext, batch: Batch, event: ItemState, model: PhraseModel) -> bool:
-    if is_section(event) or judge_authorship(event) is Authorship.OTHER:
+    if not _may_ask(event):
         return False
-    text = AnnotatedText(read_content(event), str(event.properties.get("author") or ""))
+    text = _read_text(event)
     if (annotation := batch.annotations.get(event.id)) is None:
         with context.read_view() as view:
             annotation = annotate_request(view, event, text)
-    plea = find_plea(text, model, annotation)
-    return plea is not None and is_possible(plea)
+    if (plea := find_plea(text, model, annotation)) is None:
+        return False
+    with context.read_view() as view:
+        return is_possible(plea, _read_replies(view, event))
+
+
+def _may_ask(event: ItemState) -> bool:
+    return not is_section(event) and judge_authorship(event) is not Authorship.OTHER
+
+
+def _read_text(event: ItemState) -> AnnotatedText:
+    return AnnotatedText(read_content(event), str(event.properties.get("author") or ""))
+
+
+def _read_replies(view: ReadView, event: ItemState) -> list[str]:
+    """Return what others than its writer have said just after an event. A later reply has the event read again."""
+    versions = view.scope.visible_in_stream(event.stream, "Event")
+    following = view.items(versions[versions > event.dense][:CHAT_EVENTS].tolist())
+    return [
+        read_content(each)
+        for each in takewhile(lambda it: not is_from_person(it), dropwhile(is_from_person, following))
+    ]
+
+
+def find_possible_pleas(view: ReadView, events: Sequence[ItemState], model: PhraseModel) -> Iterator[ItemState]:
+    """Yield those of some events without memories, and of the messages that they answer, that may hide words."""
+    if not view.limits.pleas_to_forget:
+        return
+    for event in filter(_may_ask, (*_find_answered(view, events), *events)):
+        text = _read_text(event)
+        if not _may_have_plea(view, text, model):
+            continue
+
+        annotation = view.reader.read(text.text, read_surroundings(view, event)) if view.reader else None
+        if (plea := find_plea(text, model, annotation)) and may_hide(plea, _read_replies(view, event)):
+            yield event
+
+
+def _may_have_plea(view: ReadView, text: AnnotatedText, model: PhraseModel) -> bool:
+    """Return whether a message has to be read. Of a long one, the few sentences whose words allow a plea are first read
+    alone, which costs far less."""
+    if view.reader is None or model.is_multilingual:
+        return True
+
+    sentences = text.sentences if len(text.text) <= MAX_MESSAGE_CHARACTERS else ()
+    for sentence in (each for each in sentences if is_conceivable(each) or has_plain_form(each)):
+        if is_plain_message(text) or Act.FORGET in sentence.labels:
+            return True
+        alone = view.reader.read(sentence.text, Surroundings())
+        if alone is None or any(each[Act.FORGET] > 0 for each in alone.sentences):
+            return True
+    return False
 
 
 def _find_answered(view: ReadView, events: Sequence[ItemState]) -> Iterator[ItemState]:

@@ -162,7 +162,7 @@ class InsightWorker(Worker):
         with self._tenant.read_view(WORKER) as view:
             written_groups = self._postpone_chats(view, written_roots, changed_memories)
 
-            # Each update would read all sections again, and the first ones would lack their vectors.
+            # Each update would read all memories again, and the first sections would lack their vectors.
             self._postponed_groups += sorted(deferred_groups)
             written_groups = [key for key in written_groups if key not in deferred_groups]
             self._outdated_groups.update(find_outdated_groups(view, written_groups, changed_memories))

@@ -66,8 +66,11 @@ class DerivedItem:
 
 def describe_task(task: TrackedTask) -> DerivedItem:
     properties = _describe_work(task) | {
-        "category": task.category, "is_reminder": task.is_reminder or None, "recurrence": task.recurrence or None,
-    }  # fmt: skip
+        "category": task.category,
+        "is_reminder": task.is_reminder or None,
+        "recurrence": task.recurrence or None,
+        "result": None,
+    }
     return DerivedItem("task", properties, task.sources, task.doubts, task.occurrence)
 
 

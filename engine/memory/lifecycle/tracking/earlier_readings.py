@@ -20,7 +20,7 @@ from engine.memory.reads.amounts import read_amounts, read_target
 from engine.memory.reads.overrides import find_overrides
 from engine.memory.tracking.readings import AmountEntry, DoubtEntry, PlanEntry, Reading, TargetEntry
 from engine.model.state import ItemState, RelationState
-from engine.model.tracked_items import read_sort
+from engine.model.tracked_items import has_ended_silently, read_sort
 from engine.text.annotation import LIKELY, Annotation, SentenceAnnotation
 from engine.text.annotation.spans import CHORES, FIGURES
 from engine.text.labels.labels import Act
@@ -143,4 +143,5 @@ def _recall_plan(view: ReadView, link: ItemLink, zone: tzinfo | None) -> Iterato
 def _is_ending(view: ReadView, link: ItemLink) -> bool:
     """Return whether the words have finished the item. If a person has, the trackers keep that by themselves."""
     is_finished = link.item.properties.get("status") in FINISHED_STATUSES and link.relation.kind == "DERIVED_FROM"
+    is_finished &= not has_ended_silently(link.item)
     return is_finished and _is_last_source(view, link) and "status" not in find_overrides(view, link.item)

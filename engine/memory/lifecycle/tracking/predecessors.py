@@ -21,7 +21,7 @@ from engine.memory.reads.overrides import INHERITED, find_erasures, find_overrid
 from engine.model.events import SAME_STATEMENT
 from engine.model.principal import RETENTION_ID
 from engine.model.state import ItemState
-from engine.model.tracked_items import read_sort
+from engine.model.tracked_items import has_ended_silently, read_sort
 from engine.text.corrections import differ_by_typos, join_words
 from engine.text.speakers import is_from_person
 from memql.catalog.kinds import FINISHED_STATUSES
@@ -112,7 +112,7 @@ def find_expired_report(view: ReadView, item: ItemState) -> ItemState | None:
 
 def _read_report(view: ReadView, item: ItemState) -> Sequence[ItemState]:
     """Return the later message that finished an item, with the reply that confirmed it, even if they are forgotten."""
-    if item.properties.get("status") not in FINISHED_STATUSES:
+    if item.properties.get("status") not in FINISHED_STATUSES or has_ended_silently(item):
         return ()
     rows = view.adjacency.find_current(np.array([item.root]), "out", "DERIVED_FROM", view.position)
     last = view.last_known_items(sort_memories(view, view.adjacency.column("target")[rows])[1:][-2:].tolist())

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from engine.database.projections.columns.version_columns import Numbers
+from engine.database.projections.columns.version_columns import Columns, Numbers
 from engine.database.read.edited_messages import sort_memories
 from engine.database.read.read_view import ReadView
 from engine.database.read.tracked_items import find_linked_memories
@@ -19,10 +19,12 @@ from engine.model.commands import StateInput
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState
 from engine.model.tracked_items import TRACKED_KINDS, is_tracked, read_sort
-from memql.catalog.kinds import POSSIBLY_OUTDATED_BY
+from engine.text.time_expressions import DAY
+from memql.catalog.kinds import CALL_KIND, POSSIBLY_OUTDATED_BY
 from memql.types.values import FOREVER
 
 POSITION_STATE = "tracked_position"
+CHECKED_STATE = "guesses_checked"
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,13 +32,21 @@ class Window:
     """The memories that have to be read, as versions in the order in which they were said. `new_count` of them were
     recorded since the last update. `has_changes`: earlier ones were corrected, forgotten, erased or restored,
     or read by a language model. `changed_series` are the roots of the repeating tasks that have got a new version.
-    `progress` records that the group is up to date."""
+    `progress` records that the group is up to date.
+
+    `today` is the start of the day of the group's last message, in UTC. `has_new_day`: tasks may have expired since the
+    last update. `has_new_calls`: the agent may have carried one out. `is_checked` is false if the stored items are from
+    before the classifier of assertions."""
 
     versions: Numbers
     new_count: int
     has_changes: bool
     changed_series: frozenset[int]
     progress: tuple[StateInput, ...]
+    today: int
+    has_new_day: bool
+    has_new_calls: bool
+    is_checked: bool
 
 
 def find_window(view: ReadView, key: GroupKey, *, reads_all: bool = False) -> Window:
@@ -62,8 +72,20 @@ def find_window(view: ReadView, key: GroupKey, *, reads_all: bool = False) -> Wi
     versions = _select_from(view, current, due) if len(due) else due
     revised = items[(column("born")[items] > position) & (column("version")[items] > 1)]
     series = frozenset(item.root for item in view.items(revised.tolist()) if "recurrence" in item.properties)
+
+    # A message with a wrong date in the future must not end all tasks.
+    today = min(int(times[current].max(initial=0)), view.now) // DAY * DAY
+    has_mark = not view.scope.columns.state.get(CHECKED_STATE, {}).keys().isdisjoint(streams.tolist())
     return Window(
-        versions[-view.limits.tracked_memories :], len(new), has_changes, series, _mark_progress(view, streams)
+        versions[-view.limits.tracked_memories :],
+        len(new),
+        has_changes,
+        series,
+        _mark_progress(view, streams, has_mark=has_mark),
+        today,
+        has_new_day=bool(len(versions) and times[versions[0]] < today),
+        has_new_calls=bool((column("born")[_list_all_versions(view, key, CALL_KIND)] > position).any()),
+        is_checked=has_mark or not len(items),
     )
 
 
@@ -76,10 +98,27 @@ def _select_from(view: ReadView, memories: Numbers, due: Numbers) -> Numbers:
     return ordered[max(0, int(np.isin(ordered, due).argmax()) - 1) :]
 
 
-def _mark_progress(view: ReadView, streams: Numbers) -> tuple[StateInput, ...]:
+def _mark_progress(view: ReadView, streams: Numbers, *, has_mark: bool) -> tuple[StateInput, ...]:
     versions = view.scope.visible_versions(streams)
     last = view.items(versions[versions > 0][-1:].tolist())
-    return tuple(StateInput(id=stream.id, set={POSITION_STATE: view.position}) for stream in last)
+    values = {POSITION_STATE: view.position} | ({} if has_mark else {CHECKED_STATE: 1})
+    return tuple(StateInput(id=stream.id, set=values) for stream in last)
+
+
+def find_unchecked_streams(columns: Columns) -> list[int]:
+    """Return a stream of each group whose tracked items are from before the classifier of assertions."""
+    streams = columns.column("stream", columns.count)
+    is_current = columns.column("died", columns.count) > columns.position
+    versions = np.flatnonzero((streams > 0) & is_current)
+    versions = versions[columns.are_of_kinds(versions, TRACKED_KINDS)]
+
+    def identify_groups(dense_ids: Numbers) -> Numbers:
+        return columns.column("owner")[dense_ids].astype(np.int64) * len(DOMAINS) + columns.column("domain")[dense_ids]
+
+    groups, firsts = np.unique(identify_groups(versions), return_index=True)
+    checked = identify_groups(np.array([*columns.state.get(CHECKED_STATE, {})], np.int64))
+    unchecked: list[int] = streams[versions[firsts[~np.isin(groups, checked)]]].tolist()
+    return unchecked
 
 
 def list_lasting_memories(view: ReadView, key: GroupKey) -> Numbers:

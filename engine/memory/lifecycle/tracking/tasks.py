@@ -10,6 +10,7 @@ from engine.database.read.read_view import ReadView
 from engine.database.read.tracked_items import read_sentence_links
 from engine.memory.lifecycle.tracking.derived_item import DerivedItem, describe_task, read_origin
 from engine.memory.lifecycle.tracking.predecessors import find_erased_siblings, find_expired_report, read_earlier_items
+from engine.memory.lifecycle.tracking.task_endings import end_silently
 from engine.memory.lifecycle.tracking.update import Update
 from engine.memory.reads.overrides import find_overrides
 from engine.memory.tracking.tasks.tracker import Ending, track_tasks
@@ -39,8 +40,12 @@ def derive_tasks(update: Update, items: Sequence[ItemState]) -> Iterator[Derived
         for task in new:
             series[_locate(task)] = own = _Series(view, task, firsts)
             endings |= {(*_locate(task), number): ending for number, ending in own.endings.items()}
+    stored = {read_origin(item).place: item for item in items}
     for task in tasks:
-        yield from series[_locate(task)].apply(task) if _locate(task) in series else [task]
+        if _locate(task) in series:
+            yield from series[_locate(task)].apply(task)
+        else:
+            yield end_silently(update, task, stored.get(task.sources[0].place))
 
 
 class _Series:

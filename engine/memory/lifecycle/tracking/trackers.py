@@ -21,7 +21,7 @@ from engine.memory.tracking.threads.tracker import extend_threads, find_related,
 from engine.memory.tracking.turns import PhraseModel, Source, Turn
 from engine.model.commands import Command
 from engine.model.state import ItemState
-from engine.model.tracked_items import Sort
+from engine.model.tracked_items import Sort, has_expired
 from memql.catalog.kinds import FINISHED_STATUSES
 
 _MAX_UNFINISHED = 100
@@ -40,7 +40,8 @@ class Tracker:
 
 
 def _select_work(update: Update) -> list[ItemState]:
-    unfinished = [item for item in update.stored if item.properties.get("status") not in FINISHED_STATUSES]
+    """A message can still finish or renew a task that has expired."""
+    unfinished = [it for it in update.stored if it.properties.get("status") not in FINISHED_STATUSES or has_expired(it)]
     return [*unfinished[-_MAX_UNFINISHED:], *update.select_recent()]
 
 

@@ -1,6 +1,6 @@
 """What a tracker gets: one speaker's new turns and stored items."""
 
-from collections.abc import Iterable, Mapping, Sequence, Set
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
 from engine.database.read.read_view import ReadView
@@ -17,14 +17,15 @@ _RECENT = WINDOW.days * DAY
 @dataclass(frozen=True, slots=True)
 class Update:
     """What one speaker's items of one sort are derived from. `turns` are those of the window that may concern them,
-    `start` is the time at which the window begins, and `earlier` has the roots of the memories before it. `memories`
-    has what each stored item is linked to."""
+    `start` is the time at which the window begins, and `earlier` has the roots of the memories before it. `today` is
+    that of the window. `memories` has what each stored item is linked to."""
 
     view: ReadView
     reader: TurnReader
     speaker: str
     start: int
-    earlier: Set[int]
+    today: int
+    earlier: set[int]
     turns: Sequence[Turn]
     stored: Sequence[ItemState]
     memories: Mapping[int, Sequence[int]]

@@ -17,6 +17,7 @@ from engine.memory.lifecycle.store_reads import read_when_ready, wait_for_texts
 from engine.memory.lifecycle.tracking.derived_item import DerivedItem
 from engine.memory.lifecycle.tracking.progress import Window, find_window, list_lasting_memories, select_unreplaced
 from engine.memory.lifecycle.tracking.reconciliation import Reconciler
+from engine.memory.lifecycle.tracking.task_endings import select_expiring, select_possible_orders
 from engine.memory.lifecycle.tracking.trackers import STATEMENTS, TRACKERS, Tracker
 from engine.memory.lifecycle.tracking.turn_reader import TurnReader
 from engine.memory.lifecycle.tracking.update import Update
@@ -25,6 +26,7 @@ from engine.memory.tracking.turns import Turn
 from engine.model.commands import Command, StateInput
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
+from engine.model.tracked_items import has_expired
 from engine.runtime.refusals import RefusedError, describe_bug, describe_for_log
 from engine.runtime.turns import InTurns
 from engine.text.label_matching import is_ignored_item, read_labels
@@ -65,7 +67,7 @@ class GroupUpdater:
             position = self.context.state.memory_position
             if (yield from self._apply(window)):
                 is_idle = not len(window.versions) and position == self.context.state.memory_position
-                if is_idle:  # Most of what is forgotten was no source.
+                if is_idle and window.is_checked:  # Most of what is forgotten was no source.
                     return ()
                 return (yield from self._add_earlier_statements(window))
         return ()
@@ -108,8 +110,10 @@ class GroupUpdater:
                 yield
             versions = window.versions[first : first + _MEMORIES_PER_TURN]
             yield from read_when_ready(self.context.tenant, vectors, partial(self._sort_turns, versions, concerned))
-        if window.changed_series:
+        if window.changed_series or window.has_new_day or window.has_new_calls:
             concerned.setdefault("task", [])
+        for tracker in () if window.is_checked else self.trackers:
+            concerned.setdefault(tracker.sort, [])
         if not (concerned or window.has_changes):
             return []
         return (yield from read_when_ready(self.context.tenant, vectors, partial(self._derive, window, concerned)))
@@ -135,10 +139,9 @@ class GroupUpdater:
             for speaker in sorted(turns.keys() | items.keys()):
                 own = items.get(speaker, ())
                 memories = find_linked_memories(view, own)
-                update = Update(view, self.reader, speaker, start, unchanged, turns.get(speaker, ()), own, memories)
-                affected = [item for item in own if not unchanged.issuperset(memories.get(item.root, ()))]
-                affected += (item for item in own if item.root in window.changed_series)
-                affected += select_unreplaced(view, own) if window.has_changes else ()
+                own_turns = turns.get(speaker, ())
+                update = Update(view, self.reader, speaker, start, window.today, unchanged, own_turns, own, memories)
+                affected = _select_affected(tracker, update, window)
                 if affected or update.turns:
                     selected = update.add_siblings([*affected, *tracker.select(update)])
                     results = list(tracker.derive(update, selected))
@@ -166,6 +169,24 @@ class GroupUpdater:
             return False
         log.warning("tracked item not written", problem=describe_for_log(result))
         return True
+
+
+def _select_affected(tracker: Tracker, update: Update, window: Window) -> list[ItemState]:
+    """Return the stored items that may change even if no new message concerns them."""
+    stored = update.stored
+    if not window.is_checked and tracker.sort != "thread":
+        return list(stored)
+
+    affected = [item for item in stored if not update.earlier.issuperset(update.memories.get(item.root, ()))]
+    affected += (item for item in stored if item.root in window.changed_series)
+    if window.has_changes:
+        affected += select_unreplaced(update.view, stored)
+        affected += filter(has_expired, stored)  # The last messages may be gone.
+    if tracker.sort == "task" and (window.has_new_day or window.has_changes):
+        affected += select_expiring(update)
+    if tracker.sort == "task" and window.has_new_calls:
+        affected += select_possible_orders(update)
+    return affected
 
 
 def _is_ignored(view: ReadView, item: DerivedItem) -> bool:

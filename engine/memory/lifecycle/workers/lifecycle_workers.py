@@ -2,7 +2,11 @@
 
 from collections.abc import Iterator, Sequence
 
+import numpy as np
+
 from engine.database.journal.record_log import NOT_OWNER
+from engine.database.projections.columns.version_columns import Numbers
+from engine.database.read.read_view import ReadView
 from engine.database.tenant_interface import TenantInterface
 from engine.embedding.recent_results import RecentResults
 from engine.memory.lifecycle.deferred_sections import DeferredSections
@@ -84,6 +88,9 @@ class LifecycleWorkers:
     def missing_vector_count(self) -> int:
         """Items other than sections that have no vector of the present embedding model yet."""
         return self._vectors.remaining_count if self._vectors else 0
+
+    def select_early_messages(self, view: ReadView) -> Numbers:
+        return self.consolidation.early_messages.select(view) if self.consolidation else np.empty(0, np.int64)
 
     def statuses(self) -> Iterator[WorkerStatus]:
         """Yield the progress of embedding and of reading older texts while these last, and that of consolidation and

@@ -17,15 +17,17 @@ import structlog
 from engine.database.projections.columns.version_columns import Numbers
 from engine.database.projections.columns.visibility import create_scope
 from engine.database.tenant_interface import TenantInterface
-from engine.memory.lifecycle.backlog import AwaitedEvents
+from engine.memory.lifecycle.backlog import AwaitedEvents, BacklogPace
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
 from engine.memory.lifecycle.deferred_sections import DeferredSections
 from engine.memory.lifecycle.documents.changes import find_changed_documents, find_interrupted_documents
+from engine.memory.lifecycle.early_messages import MIN_BACKLOG, EarlyMessages
 from engine.memory.lifecycle.insights.groups import GroupKey
 from engine.memory.lifecycle.pipeline import MAX_ATTEMPTS, consolidate, read_batch, record_progress
 from engine.memory.lifecycle.revision.label_changes import find_changed_streams, find_outdated_streams, revise_group
 from engine.memory.lifecycle.state import ConsolidationState, find_pending_events
 from engine.memory.lifecycle.tracking.changed_groups import ChangedGroups, find_changed_memories
+from engine.memory.lifecycle.tracking.progress import find_unchecked_streams
 from engine.memory.lifecycle.tracking.turn_reader import TurnReader
 from engine.model.catalog_commands import ConfigureTenant
 from engine.model.commands import AcceptProposal, Curate, RecordEvents, Undo
@@ -53,6 +55,8 @@ _URGENT_CHATS = 4
 """Waiting chats from which consolidation no longer gives way to contexts: their users' next ones wait for it."""
 _MAX_CHAT_SECONDS = 2.0
 """Time after which other events get a turn, although chats are waiting."""
+_MAX_SCREENING_SECONDS = 1.0
+"""Likewise while a backlog is screened."""
 _POLITE_EVENTS, _POLITE_SECONDS = 8, 60.0
 """Events of a batch while several users are chatting, and for some time after the worker had to give way: nobody can
 pass a step that has begun."""
@@ -92,6 +96,8 @@ class ConsolidationWorker(Worker):
     def __init__(self, tenant: TenantInterface, deferred: DeferredSections) -> None:
         super().__init__(self.name)
         self.deferred = deferred
+        self.early_messages = EarlyMessages()
+        self._pace = BacklogPace()
         self._deferred_started_at = 0.0
         """When the last batch of deferred sections began."""
         self._clock = tenant.clock
@@ -123,7 +129,7 @@ class ConsolidationWorker(Worker):
         self._reader = TurnReader(tenant.embedder, tenant.reader)
         self._changes = ChangedGroups(tenant.columns)
         self._outdated = ChangedGroups(tenant.columns)
-        """The groups to which changed settings are yet to be applied. They may be all, so no read waits for them."""
+        """The groups to which changed settings or checks are yet to be applied. They may be all, so no read waits."""
         self._settings_position = self._listed_position = 0
         """The last position at which the settings may have changed, and the one for which those groups are listed."""
         self._erasure_count = tenant.columns.erasure_count
@@ -172,6 +178,8 @@ class ConsolidationWorker(Worker):
         if len(sections := pending[columns.are_put_sections(pending)]):
             self.deferred.defer(np.concatenate([sections, sections + 1]))  # Each is followed by its memory.
 
+        self._outdated.add_streams(find_unchecked_streams(columns), columns.position)
+
         deferred_documents = set(columns.column("stream")[sections].tolist())
         documents = [root for root in find_interrupted_documents(columns) if root not in deferred_documents]
         with self._condition:
@@ -199,6 +207,12 @@ class ConsolidationWorker(Worker):
                 self._condition.notify_all()
             return None
 
+    def measure_backlog(self, owner: str) -> tuple[int, float]:
+        """Return how many of an owner's events wait, and the seconds that they will take; 0 if that isn't known."""
+        awaited = AwaitedEvents(frozenset([owner]))
+        count = len(awaited.select(self._context.tenant.columns, self._context.state.backlog.events))
+        return count, count * self._pace.seconds_per_event
+
     def find_deferred_position(self, owners: Set[str] | None = None) -> int | None:
         """Return the position of the first deferred section of these owners, or of any, that isn't processed."""
         columns = self._context.tenant.columns
@@ -217,11 +231,14 @@ class ConsolidationWorker(Worker):
         return np.concatenate([backlog.deferred, candidates[self.deferred.are_deferred(candidates)]])
 
     def find_deferred_groups(self) -> set[GroupKey]:
-        """Return the owners and domains that have deferred sections to process."""
+        """Return the owners and domains that have deferred sections to process, or a long backlog."""
         columns = self._context.tenant.columns
-        events = self._list_deferred_events()
-        owners = columns.column("owner")[events].astype(np.int64)
-        groups = np.unique(owners * len(DOMAINS) + columns.column("domain")[events])
+
+        def identify_groups(events: Numbers) -> Numbers:
+            return columns.column("owner")[events].astype(np.int64) * len(DOMAINS) + columns.column("domain")[events]
+
+        waiting, counts = np.unique(identify_groups(self._context.state.backlog.events), return_counts=True)
+        groups = np.union1d(identify_groups(self._list_deferred_events()), waiting[counts > _LONG_BACKLOG])
         return {GroupKey(columns.names[it // len(DOMAINS)], DOMAINS[it % len(DOMAINS)]) for it in groups.tolist()}
 
     def status(self, *, includes_deferred: bool = True) -> WorkerStatus:
@@ -360,6 +377,7 @@ class ConsolidationWorker(Worker):
 
     def _take_general_turn(self) -> None:
         """Give a turn to the oldest events, to an owner who shouldn't wait for those, and to an open batch."""
+        self._screen_backlog()
         if all(batch.queue is not self._outdated for batch in self._open_batches):
             self._start_repair(self._outdated)
         self._start_batch(None)
@@ -368,6 +386,16 @@ class ConsolidationWorker(Worker):
         self._start_deferred_batch()
         if self._open_batches:
             self._continue_batch(self._open_batches.popleft())
+
+    def _screen_backlog(self) -> None:
+        """Make long backlogs findable by their words, which takes a small part of the time that they need."""
+        state, columns = self._context.state, self._context.tenant.columns
+        if len(state.backlog.events) >= MIN_BACKLOG:
+            state.update_backlog(create_scope(columns, columns.position, WORKER, None))
+
+        end = self._clock.monotonic() + _MAX_SCREENING_SECONDS
+        while self.early_messages.screen(self._context, self._reader.model) and self._clock.monotonic() < end:
+            self._begin_turn()
 
     def _begin_turn(self) -> None:
         priority = Priority.CHAT if self._chats else Priority.IMPORT
@@ -440,6 +468,8 @@ class ConsolidationWorker(Worker):
                 batch.queue.remove(batch.repaired, batch.position)
             if batch.is_deferred:
                 self.deferred.reading_pace.add(self._clock.monotonic() - self._deferred_started_at, len(batch.events))
+            else:
+                self._pace.add(self._clock.monotonic(), len(batch.events), len(self._context.state.backlog.events))
             self._publish_progress(has_finished_batch=True)
             self._priorities.count_consolidated(len(self._chats & {event.owner for event in batch.events}))
         self._current_events = ()

@@ -31,9 +31,10 @@ from engine.memory.tracking.readings import DoubtEntry, PlanEntry
 from engine.memory.tracking.spans import read_spans
 from engine.memory.tracking.tasks.due import Due
 from engine.memory.tracking.turns import MAX_MESSAGE_LENGTH, PhraseModel, Source, Turn
-from engine.memory.tracking.work import belongs_to_work
+from engine.memory.tracking.work import asks_to_track, belongs_to_work
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.annotation import SpanKind
+from engine.text.assertions import is_sure
 from engine.text.english import amounts as english
 from engine.text.folding import fold
 from engine.text.labels.labels import Act
@@ -118,8 +119,14 @@ def _is_about_aims(turn: Turn, sentence: AnnotatedSentence) -> bool:
 def _read_aims(turn: Turn) -> Sequence[_Aim]:
     if turn not in _aims:
         own = (each for each in _iterate_statements(turn) if turn.annotate(each[0]).is_about_writer)
-        _aims[turn] = [aim for each in own for aim in _read_sentence(turn, *each) if not belongs_to_work(turn, each[0])]
+        _aims[turn] = [aim for each in own for aim in _read_sentence(turn, *each) if _is_own_aim(turn, each[0])]
     return _aims[turn]
+
+
+def _is_own_aim(turn: Turn, sentence: AnnotatedSentence) -> bool:
+    if belongs_to_work(turn, sentence):
+        return False
+    return is_sure(sentence, Act.GOAL, turn.annotate(sentence)) or asks_to_track(turn, sentence)
 
 
 def _read_sentence(turn: Turn, sentence: AnnotatedSentence, text: str) -> Iterator[_Aim]:

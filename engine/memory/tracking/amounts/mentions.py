@@ -33,6 +33,7 @@ from engine.memory.tracking.readings import Place
 from engine.memory.tracking.turns import MAX_MESSAGE_LENGTH, PhraseModel, Turn
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.annotation import MarkedSpan, SpanKind
+from engine.text.assertions import is_sure
 from engine.text.english import amounts as english
 from engine.text.english.amount_words import MEASURED_KINDS
 from engine.text.english.tasks import PAST
@@ -122,6 +123,7 @@ def _read_sentence(turn: Turn, sentence: AnnotatedSentence, model: PhraseModel) 
     is_correction = annotation[Act.CORRECTION] >= _LIKELY or english.CORRECTING.search(text) is not None
     old = _find_old_quantity(quantities, figures, text, is_correction=is_correction)
     is_own = annotation.is_about_writer and not (turn.is_to_person and not english.SPEAKER.search(text))
+    is_own = is_own and bool(figures) and is_sure(sentence, Act.AMOUNT, annotation)
     for figure in figures:
         if not old or figure.quantity.start != old.start:
             # "I paid 30 instead of 50" may be a bargain.

@@ -14,10 +14,11 @@ from engine.memory.tracking.tasks.matters import Matter, read_matter, stem, stem
 from engine.memory.tracking.tasks.mentions import LIKELY, PLAUSIBLE, Outcome, Plan, Report
 from engine.memory.tracking.tasks.series_words import find_lone_series, find_series, list_afterthoughts
 from engine.memory.tracking.turns import Turn
-from engine.memory.tracking.work import belongs_to_work
+from engine.memory.tracking.work import asks_to_track, belongs_to_work
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.annotation import Attribution, MarkedSpan, SpanKind
 from engine.text.annotation.spans import CHORES
+from engine.text.assertions import is_sure
 from engine.text.english import tasks as english
 from engine.text.english.plain_forms import DEED, UNREAL
 from engine.text.english.series import CUE
@@ -140,7 +141,9 @@ def _may_add(turn: Turn, sentence: AnnotatedSentence) -> bool:
     is_work = annotation.spans is not None and annotation[Ask.DRAFT] >= _MIN_DRAFT
     is_others = annotation[Attribution.OTHER] >= max(LIKELY, annotation[Act.TO_DO])
     is_others |= english.REMINDS_FOR_READER.search(fold(sentence.text)) is not None
-    return is_labelled and annotation.is_about_writer and not (is_others or is_work or belongs_to_work(turn, sentence))
+    if not (is_labelled and annotation.is_about_writer) or is_others or is_work or belongs_to_work(turn, sentence):
+        return False
+    return is_sure(sentence, Act.TO_DO, annotation) or asks_to_track(turn, sentence)
 
 
 def _read_time(clause: Clause, said_at: datetime, shared: Sequence[MarkedSpan] = ()) -> tuple[Due, str]:

@@ -243,6 +243,8 @@ async def prepare_read(
         options, notices = await context.wait_for_recent_memories(options)
         refers_to_events |= not (input_.kinds is None and input_.where is None and input_.near is None)
         options = replace(options, omits_events=bool(notices) and not refers_to_events)
+    elif waits and context.awaits_own_events and (notice := await context.describe_long_backlog()):
+        options, notices = replace(options, wait_for_memories=False), [notice]
     elif waits and context.awaits_own_events and isinstance(embedder, RemoteEmbedder):
         options, notices = await _wait_unless_stalled(context, options, embedder)
     return options, [*notices, *context.tenants.notices]
@@ -343,6 +345,9 @@ def prepare_search(
     items = find_searched_items(view, input_, kinds, session)
     if not input_.kinds and view.scope.shared.owners:
         kinds = (*kinds, "Fact")
+    if not input_.kinds and len(early_messages := view.select_early_messages(view)):
+        kinds = (*kinds, "Event")
+        items[early_messages] = True
     return session, apply_filter(builder, kinds, input_.where, items)
 
 

@@ -1,0 +1,139 @@
+"""The messages of a long backlog that searches may find by their words, before they are memories.
+
+A later message may ask to forget an earlier one. So none is found until all of its owner's messages are screened for
+such requests, and none that came before a possible request. Nothing of this is stored: after a start, the backlog is
+screened again.
+"""
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field, replace
+
+import numpy as np
+import structlog
+
+from engine.database.projections.columns.version_columns import Columns, Numbers
+from engine.database.read.read_view import ReadView
+from engine.memory.lifecycle.batch import StepContext
+from engine.memory.lifecycle.forgetting.repeats import list_changed_memories
+from engine.memory.lifecycle.forgetting.step import find_possible_pleas
+from engine.memory.tracking.turns import PhraseModel
+from engine.model.documents import is_section
+from engine.model.messages import is_transcript_only
+from engine.model.pleas import OFF_RECORD_STATE
+from engine.model.state import NEVER, ItemState
+from engine.runtime.refusals import RefusedError, describe_bug
+from engine.text.event_text import read_memory_text
+from engine.text.gazetteer import ORGANIZATION
+from engine.text.noise_filter import detect_noise
+from engine.text.roles import read_message_role
+
+log = structlog.get_logger(__name__)
+
+MIN_BACKLOG = 128
+"""Waiting events of an owner from which they are screened. Fewer are memories within seconds."""
+MAX_BACKLOG = 50_000
+"""Beyond this, none is found early: each search would have to select among them."""
+_EVENTS_PER_TURN = 64
+_NO_EVENTS = np.empty(0, np.int64)
+
+
+@dataclass(frozen=True, slots=True)
+class _Screening:
+    """An owner's events up to the version `last` are screened. `closed_streams` have a possible request, or hidden
+    words that later messages may repeat."""
+
+    last: int = 0
+    events: Numbers = field(default_factory=lambda: _NO_EVENTS)
+    closed_streams: frozenset[int] = frozenset()
+
+
+class EarlyMessages:
+    """The worker of consolidation screens, and any thread may select."""
+
+    def __init__(self) -> None:
+        self._screenings: dict[int, _Screening] = {}
+        """By the code of the owner."""
+
+    def screen(self, context: StepContext, model: PhraseModel) -> bool:
+        """Screen the next events of an owner with a long backlog. Return whether there were any."""
+        backlog = context.state.backlog.events
+        if len(backlog) < MIN_BACKLOG and not self._screenings:
+            return False
+
+        owners = context.tenant.columns.column("owner")[backlog]
+        counts = np.bincount(owners, minlength=max(self._screenings, default=0) + 1)
+        self._screenings = {owner: each for owner, each in self._screenings.items() if counts[owner]}
+        long_queues = np.flatnonzero((counts >= MIN_BACKLOG) & (counts <= MAX_BACKLOG)).tolist()
+
+        last_events = np.zeros(len(counts), np.int64)
+        last_events[owners] = backlog
+        for owner in dict.fromkeys([*self._screenings, *long_queues]):
+            screening = self._screenings.get(owner, _Screening())
+            if last_events[owner] > screening.last:
+                waiting = backlog[owners == owner]
+                screening = replace(screening, events=screening.events[screening.events >= waiting[0]])
+                versions = waiting[waiting > screening.last][:_EVENTS_PER_TURN]
+                self._screenings[owner] = _continue_screening(context, model, screening, versions)
+                return True
+        return False
+
+    def select(self, view: ReadView) -> Numbers:
+        """Return the principal's visible events that have no memory yet, and may be found."""
+        scope = view.scope
+        columns = scope.columns
+        screening = self._screenings.get(columns.codes.get(scope.principal.id, -1))
+        # Only consolidation tells which sentences have a withheld label.
+        if screening is None or view.is_as_of or view.catalog.settings.withheld_labels:
+            return _NO_EVENTS
+
+        # The view may be behind, and a request counts from the moment at which it was acknowledged.
+        own = columns.find_versions("owner", scope.principal.id, columns.count)
+        newer = own[own > screening.last]
+        if (columns.are_of_kinds(newer, ["Event"]) & ~columns.are_put_sections(newer)).any():
+            return _NO_EVENTS
+
+        events = screening.events[screening.events < scope.count]
+        events = events[scope.visible_mask[events]]
+        events = events[~np.isin(columns.column("stream")[events], _list_changed_streams(columns, own))]
+        early: Numbers = np.setdiff1d(events, view.expand(events, "in", ["DERIVED_FROM"]).origins)
+        return early
+
+
+def _continue_screening(context: StepContext, model: PhraseModel, before: _Screening, versions: Numbers) -> _Screening:
+    with context.read_view() as view:
+        events = [each for each in view.items(versions.tolist()) if not each.erased]
+        try:
+            pleas = list(find_possible_pleas(view, events, model))
+        except RefusedError:
+            raise
+        except Exception as error:  # Consolidation isolates the event with the bug. Until then, any may be a request.
+            log.error("messages not screened", **describe_bug(error))
+            pleas = events
+        closed_streams = before.closed_streams.union(_find_hiding_streams(view, events), (it.stream for it in pleas))
+
+    quotable = [each.dense for each in events if each.stream not in closed_streams and _is_quotable(each)]
+    found = np.concatenate([before.events, np.array(quotable, np.int64)])
+    last_plea = max((each.dense for each in pleas), default=0)
+    return _Screening(int(versions[-1]), found[found > last_plea], closed_streams)
+
+
+def _find_hiding_streams(view: ReadView, events: Sequence[ItemState]) -> list[int]:
+    streams = {event.stream for event in events}
+    return [it for it in streams if OFF_RECORD_STATE in view.state_values(it) or list_changed_memories(view, it)]
+
+
+def _list_changed_streams(columns: Columns, versions: Numbers) -> Numbers:
+    """Return the streams in which a message or its memory was edited, forgotten or erased. Others may repeat it."""
+    ended = versions[columns.column("died")[versions] != NEVER]
+    streams: Numbers = columns.column("stream")[ended[columns.are_of_kinds(ended, ["Event", "Memory"])]]
+    return streams
+
+
+def _is_quotable(event: ItemState) -> bool:
+    """Return whether an event will get a private memory with exactly its text."""
+    is_turn = read_message_role(event.properties) in ("user", "assistant")
+    if not is_turn or event.domain == ORGANIZATION or is_section(event) or is_transcript_only(event):
+        return False
+
+    text = read_memory_text(event)
+    return event.version == 1 and text == event.properties.get("content") and detect_noise(text) is None
