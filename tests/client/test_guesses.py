@@ -4,6 +4,7 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
+from engine.memory.lifecycle.tracking.progress import MIN_LATER_MESSAGES
 from engine.memory.lifecycle.tracking.task_endings import OVERDUE_DAYS, UNDATED_DAYS
 from tests.harness.minilm_model import needs_model
 from tests.harness.waiting import wait_until
@@ -11,15 +12,20 @@ from tests.harness.waiting import wait_until
 pytestmark = [needs_model, pytest.mark.slow]
 
 START = datetime(2025, 1, 6, 9, tzinfo=UTC)
-REMARK = "The canteen has new chairs."
 WORK = "The tender is back from the lawyers with two small changes, and the client has seen neither of them yet."
 
 
 def say(user, text, day=0):
     time = START + timedelta(days=day)
-    added = user.add({"role": "user", "content": text, "time": time.isoformat()}, conversation=f"c{day}")
+    user.add({"role": "user", "content": text, "time": time.isoformat()}, conversation=f"c{day}")
     user.memories(limit=1)
-    return added.ids[0]
+
+
+def chat(user, day, count=MIN_LATER_MESSAGES):
+    """Talk of other things, and return the IDs of the messages."""
+    time = (START + timedelta(days=day)).isoformat()
+    texts = (f"Room {day}.{number} has new chairs." for number in range(count))
+    return user.add([{"role": "user", "content": text, "time": time} for text in texts], conversation=f"c{day}").ids
 
 
 def list_titles(user, **options):
@@ -37,10 +43,11 @@ def read_result(user):
 )
 def test_a_guessed_task_expires_while_its_user_talks_of_other_things(ann, text, days):
     say(ann, text)
-    say(ann, REMARK, days - 1)
+    chat(ann, days - 1)
+    chat(ann, days + 2, MIN_LATER_MESSAGES - 1)
     assert read_result(ann) == ("open", None)
 
-    say(ann, REMARK, days + 2)
+    chat(ann, days + 3, 1)
 
     assert ann.tasks() == []
     assert read_result(ann) == ("abandoned", "expired")
@@ -50,12 +57,12 @@ def test_a_guessed_task_expires_while_its_user_talks_of_other_things(ann, text, 
 
 def test_a_later_message_renews_or_finishes_an_expired_task(ann):
     say(ann, "I need to descale the kettle.")
-    say(ann, REMARK, UNDATED_DAYS + 5)
+    chat(ann, UNDATED_DAYS + 5)
 
     say(ann, "I still need to descale the kettle.", UNDATED_DAYS + 6)
     assert read_result(ann) == ("open", None)
 
-    say(ann, REMARK, 3 * UNDATED_DAYS)
+    chat(ann, 3 * UNDATED_DAYS)
     say(ann, "I descaled the kettle.", 3 * UNDATED_DAYS + 1)
     assert read_result(ann) == ("done", None)
 
@@ -63,18 +70,18 @@ def test_a_later_message_renews_or_finishes_an_expired_task(ann):
 def test_what_a_person_has_asked_for_or_reopened_does_not_expire(ann):
     say(ann, "Add oil the hinges to my to-do list.")
     say(ann, "I need to descale the kettle.", 1)
-    say(ann, REMARK, UNDATED_DAYS + 5)
+    chat(ann, UNDATED_DAYS + 5)
     assert list_titles(ann) == ["Oil the hinges"]
 
     ann.reopen_task(ann.tasks(status="abandoned")[0].id)
-    say(ann, REMARK, 3 * UNDATED_DAYS)
+    chat(ann, 3 * UNDATED_DAYS)
 
     assert list_titles(ann) == ["Oil the hinges", "Descale the kettle"]
 
 
-def test_a_task_returns_if_the_message_with_a_wrong_date_is_forgotten(ann):
+def test_a_task_returns_if_a_message_with_a_wrong_date_is_forgotten(ann):
     say(ann, "I need to descale the kettle.")
-    misdated = say(ann, REMARK, 2 * UNDATED_DAYS)
+    misdated, *_ = chat(ann, 2 * UNDATED_DAYS)
     assert ann.tasks() == []
 
     ann.forget(misdated)

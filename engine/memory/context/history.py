@@ -70,7 +70,9 @@ class Histories:
     def _search(self, label: Label, mask: Mask) -> Iterator[Numbers]:
         """Yield the memories that are likeliest to have a label. The classifier is linear, so its weights are a
         query for each store."""
-        view, reader = self.corpus.view, self.corpus.messages
+        view = self.corpus.view
+        reader = self.corpus.messages
+
         yield view.word_query(_find_words(label)).search(mask=mask, limit=_OLDER_MEMORIES)[0]
         if reader.classifier:
             direction = reader.classifier.find_direction(label)

@@ -54,11 +54,9 @@ def add_quotations(view: ReadView, profile: Profile) -> Profile:
     facts = [each for each in facts if not each.is_always or each.line.fact.root in pinned_roots or each.line.doubts]
     facts = select_describing(own, facts, statements, changes)
     statements = [each for each in statements if not each.is_pinned or each.item.root in pinned_roots]
-    texts = {line.item.root: text for line in pinned if (text := _explain_rule(line))}
+    passages = {line.item.root: _quote_passage(line) for line in pinned}
     quotations = [
-        Quotation(
-            _find_section(each), each.topic, texts.get(each.item.root, each.text), each.sentence.message.item, each.item
-        )
+        _create_quotation(each, passages.get(each.item.root, ""))
         for each in select_distinct(view, statements, facts, changes)
     ]
     quoted = {each.item.root for each in quotations}
@@ -71,10 +69,15 @@ def add_quotations(view: ReadView, profile: Profile) -> Profile:
     return replace(profile, lines=[each.line for each in facts], quotations=quotations)
 
 
-def _explain_rule(line: PinnedLine) -> str | None:
-    """Return a rule with the sentences that say what it is about; None if it needs none."""
-    sentences = sorted(explain_line(line), key=lambda each: each.number) if not line.fact else []
-    return " ".join(each.text for each in sentences) if len(sentences) > len(line.sentences) else None
+def _create_quotation(statement: OwnStatement, passage: str) -> Quotation:
+    memory = statement.sentence.message.item
+    return Quotation(_find_section(statement), statement.topic, statement.text, memory, statement.item, passage)
+
+
+def _quote_passage(line: PinnedLine) -> str:
+    """Return a rule with the sentences that say what it is about; nothing if it needs none."""
+    sentences = [] if line.fact else sorted(explain_line(line), key=lambda each: each.number)
+    return " ".join(each.text for each in sentences) if len(sentences) > len(line.sentences) else ""
 
 
 def _find_section(statement: OwnStatement) -> Section | None:

@@ -51,6 +51,8 @@ class Quotation:
     memory: ItemState
     item: ItemState
     """The statement, or else the memory."""
+    passage: str = ""
+    """Of a rule that needs them, the sentences around it with its own."""
 
 
 @dataclass(frozen=True, slots=True)

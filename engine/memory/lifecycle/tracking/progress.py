@@ -25,6 +25,7 @@ from memql.types.values import FOREVER
 
 POSITION_STATE = "tracked_position"
 CHECKED_STATE = "guesses_checked"
+MIN_LATER_MESSAGES = 10
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,9 +35,9 @@ class Window:
     or read by a language model. `changed_series` are the roots of the repeating tasks that have got a new version.
     `progress` records that the group is up to date.
 
-    `today` is the start of the day of the group's last message, in UTC. `has_new_day`: tasks may have expired since the
-    last update. `has_new_calls`: the agent may have carried one out. `is_checked` is false if the stored items are from
-    before the classifier of assertions."""
+    `today` is the start of the day in UTC that the group's messages have reached. `has_new_day`: tasks may have expired
+    since the last update. `has_new_calls`: the agent may have carried one out. `is_checked` is false if the stored
+    items are from before the classifier of assertions."""
 
     versions: Numbers
     new_count: int
@@ -73,8 +74,7 @@ def find_window(view: ReadView, key: GroupKey, *, reads_all: bool = False) -> Wi
     revised = items[(column("born")[items] > position) & (column("version")[items] > 1)]
     series = frozenset(item.root for item in view.items(revised.tolist()) if "recurrence" in item.properties)
 
-    # A message with a wrong date in the future must not end all tasks.
-    today = min(int(times[current].max(initial=0)), view.now) // DAY * DAY
+    today = _find_today(view, current)
     has_mark = not view.scope.columns.state.get(CHECKED_STATE, {}).keys().isdisjoint(streams.tolist())
     return Window(
         versions[-view.limits.tracked_memories :],
@@ -83,10 +83,19 @@ def find_window(view: ReadView, key: GroupKey, *, reads_all: bool = False) -> Wi
         series,
         _mark_progress(view, streams, has_mark=has_mark),
         today,
-        has_new_day=bool(len(versions) and times[versions[0]] < today),
+        has_new_day=today != _find_today(view, current[column("born")[current] <= position]),
         has_new_calls=bool((column("born")[_list_all_versions(view, key, CALL_KIND)] > position).any()),
         is_checked=has_mark or not len(items),
     )
+
+
+def _find_today(view: ReadView, memories: Numbers) -> int:
+    """Return the start of the latest day since which there are `MIN_LATER_MESSAGES`; 0 if there is none. So neither the
+    first words after a long absence nor a few wrong dates end all tasks."""
+    if len(memories) < MIN_LATER_MESSAGES:
+        return 0
+    times = np.partition(view.scope.columns.column("valid_from")[memories], -MIN_LATER_MESSAGES)
+    return min(int(times[-MIN_LATER_MESSAGES]), view.now) // DAY * DAY
 
 
 def _select_from(view: ReadView, memories: Numbers, due: Numbers) -> Numbers:

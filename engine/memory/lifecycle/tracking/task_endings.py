@@ -1,6 +1,6 @@
 """End the tasks of which no message tells the end: orders that the agent has carried out, and guesses that expire.
 
-Time is that of the user's last message, so an import of old chats gives what the live chat did, and nothing expires
+Time is that of the user's last messages, so an import of old chats gives what the live chat did, and nothing expires
 while the user is away.
 """
 
