@@ -67,8 +67,8 @@ class GroupUpdater:
             position = self.context.state.memory_position
             if (yield from self._apply(window)):
                 is_idle = not len(window.versions) and position == self.context.state.memory_position
-                if is_idle and window.is_checked:  # Most of what is forgotten was no source.
-                    return ()
+                if is_idle:  # Most of what is forgotten was no source.
+                    return () if window.is_checked else window.progress
                 return (yield from self._add_earlier_statements(window))
         return ()
 

@@ -178,7 +178,8 @@ class ConsolidationWorker(Worker):
         if len(sections := pending[columns.are_put_sections(pending)]):
             self.deferred.defer(np.concatenate([sections, sections + 1]))  # Each is followed by its memory.
 
-        self._outdated.add_streams(find_unchecked_streams(columns), columns.position)
+        if self._context.tenant.reader:  # The checks concern only what it has read.
+            self._outdated.add_streams(find_unchecked_streams(columns), columns.position)
 
         deferred_documents = set(columns.column("stream")[sections].tolist())
         documents = [root for root in find_interrupted_documents(columns) if root not in deferred_documents]
