@@ -244,6 +244,24 @@ def test_what_is_uncertain_is_proposed(user, doubtful):
     assert user.facts()[0] == "(Ada's sister lives in Graz)"
 
 
+@pytest.mark.parametrize(
+    "text", ["Priya and Tom own the billing service.", "Priya and Tom now own the billing service."]
+)
+def test_joint_owners_are_no_rivals(user, text):
+    user.say(text)
+
+    assert [fact.valid_to for fact in user.items("Fact")] == [FOREVER, FOREVER]
+    assert user.items("Proposal") == []
+
+
+def test_a_proposal_is_withdrawn_when_a_later_fact_ends_both(user):
+    user.say("My sister lives in Graz.", "I think my sister lives in Lyon.")
+    assert len(user.items("Proposal")) == 1
+
+    user.say("My sister moved to Oslo last week.")
+    assert user.items("Proposal") == []
+
+
 STATEMENTS = (
     "I live in Porto.", "I live in Lisbon.", "I moved to Lisbon last week.", "I moved to Porto.",
     "I don't live in Porto anymore.", "I think I live in Braga.",

@@ -33,7 +33,8 @@ from engine.memory.lifecycle.edits import carry_over_edits
 from engine.memory.lifecycle.entities.aliases import merge_own_entities, propose_aliases, read_own_names
 from engine.memory.lifecycle.entities.entity_names import find_new_names, parse_events
 from engine.memory.lifecycle.facts.fact_finder import plan_facts
-from engine.memory.lifecycle.facts.outdated_facts import link_outdated_facts, propose_replacements
+from engine.memory.lifecycle.facts.outdated_facts import link_outdated_facts
+from engine.memory.lifecycle.facts.replacement_proposals import propose_replacements
 from engine.memory.lifecycle.forgetting.step import honour_pleas
 from engine.memory.lifecycle.ignored_sentences import ignore_sentences, mark_ignored
 from engine.memory.lifecycle.lesson_step import record_lessons

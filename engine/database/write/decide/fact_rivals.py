@@ -66,6 +66,11 @@ def says_same(one: Claim, other: Claim) -> bool:
     )
 
 
+def are_joint(one: Claim, other: Claim) -> bool:
+    """Return whether two facts are one clause's, of several subjects: "Priya and Tom own the billing service"."""
+    return "text" in one and _are_equal(one, other, "text", "predicate") and not _are_equal(one, other, "subject")
+
+
 def conflicts(view: DecisionView, one: Claim, other: Claim) -> bool:
     """Return whether one of two facts ends the other, if it is the later one."""
     return ends(view, one, other) or ends(view, other, one)
@@ -91,7 +96,7 @@ def ends(view: DecisionView, later: Claim, earlier: Claim) -> bool:
     if _are_equal(later, earlier, "subject", "qualifier"):
         return has_same_object and OPPOSITES.get(str(later.get("predicate"))) == earlier.get("predicate")
     is_handover = exclusivity == "new_holder" and earlier.get("exclusivity") in HOLDER_EXCLUSIVITIES
-    return is_handover and has_same_object and _are_equal(later, earlier, "predicate")
+    return is_handover and has_same_object and _are_equal(later, earlier, "predicate") and not are_joint(later, earlier)
 
 
 def _is_within(later: Claim, earlier: Claim) -> bool:

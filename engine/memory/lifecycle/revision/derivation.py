@@ -23,7 +23,8 @@ from engine.memory.lifecycle.facts.comparison import Comparison
 from engine.memory.lifecycle.facts.fact_finder import find_facts
 from engine.memory.lifecycle.facts.model_entries import wait_for_tracking, write_entries
 from engine.memory.lifecycle.facts.noted_facts import write_notes
-from engine.memory.lifecycle.facts.outdated_facts import link_outdated_facts, propose_replacements
+from engine.memory.lifecycle.facts.outdated_facts import link_outdated_facts
+from engine.memory.lifecycle.facts.replacement_proposals import propose_replacements
 from engine.memory.lifecycle.forgetting.step import honour_model_requests
 from engine.memory.lifecycle.ignored_sentences import find_ignored, ignore_sentences, mark_ignored
 from engine.memory.lifecycle.planning.memory_planner import plan_memories
