@@ -3,7 +3,7 @@
     python -m bench.changes HISTORIES_JSON [--half tuning|held-out] [--tokens 400] [--data DIRECTORY] [--save FILE]
 
 `tests/cases/texts/changes.json` has 60 changes in everyday words and 60 look-alikes, after which the old statement
-still holds. A model that had not seen the code wrote and labelled them; those at even places were used for tuning. Each
+still holds. A model that had not seen the code wrote and labelled them; both halves have been used for tuning. Each
 user gets 15 of them, and 300 messages of a history (`bench/harness/histories.py`), most after the old statements.
 """
 
