@@ -51,8 +51,8 @@ def cross_validate(examples: Sequence[Example], act: Act) -> Vector:
     folds = np.array([zlib.crc32(each.labelled.conversation.encode()) % _FOLDS for each in examples])
     probabilities = np.zeros(len(examples), np.float32)
     for fold in range(_FOLDS):
-        classifier = Classifier(fit([examples[row] for row in np.flatnonzero(folds != fold)], act), [act])
-        for row in np.flatnonzero(folds == fold):
+        classifier = Classifier(fit([examples[row] for row in np.flatnonzero(folds != fold).tolist()], act), [act])
+        for row in np.flatnonzero(folds == fold).tolist():
             sentence = examples[row].sentence
             probabilities[row] = classifier.predict(sentence.text, read_signals(sentence, sentence.annotation)).item()
     return probabilities
