@@ -8,7 +8,7 @@ from datetime import datetime
 
 import numpy as np
 
-from engine.database.projections.columns.version_columns import Mask
+from engine.database.projections.columns.version_columns import Columns, Mask
 from engine.database.projections.columns.visibility import Scope
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.themes.memory_graph import Numbers, Vectors
@@ -35,6 +35,13 @@ class GroupKey:
 
     owner: str
     domain: Domain
+
+
+def number_groups(columns: Columns, versions: Numbers) -> Numbers:
+    """Return for each version a number that identifies its group."""
+    owners = columns.column("owner")[versions].astype(np.int64)
+    numbers: Numbers = owners * len(DOMAINS) + columns.column("domain")[versions]
+    return numbers
 
 
 def find_groups(view: ReadView) -> list[GroupKey]:
@@ -84,7 +91,7 @@ def find_groups_of(view: ReadView, roots: Collection[int]) -> list[GroupKey]:
 def _count_by_group(view: ReadView, versions: Numbers, min_count: int) -> list[GroupKey]:
     columns = view.scope.columns
     versions = columns.remove_copies(versions)
-    numbers = columns.column("owner")[versions].astype(np.int64) * len(DOMAINS) + columns.column("domain")[versions]
+    numbers = number_groups(columns, versions)
     numbers, counts = np.unique(numbers, return_counts=True)
     pairs = (divmod(number, len(DOMAINS)) for number in numbers[counts >= min_count].tolist())
     return sorted(GroupKey(columns.names[owner], DOMAINS[domain]) for owner, domain in pairs)

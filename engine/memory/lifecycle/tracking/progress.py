@@ -13,7 +13,7 @@ from engine.database.projections.columns.version_columns import Columns, Numbers
 from engine.database.read.edited_messages import sort_memories
 from engine.database.read.read_view import ReadView
 from engine.database.read.tracked_items import find_linked_memories
-from engine.memory.lifecycle.insights.groups import GroupKey
+from engine.memory.lifecycle.insights.groups import GroupKey, number_groups
 from engine.memory.lifecycle.tracking.stored_readings import find_read_memories
 from engine.model.commands import StateInput
 from engine.model.references import DOMAINS
@@ -121,11 +121,8 @@ def find_unchecked_streams(columns: Columns) -> list[int]:
     versions = np.flatnonzero((streams > 0) & is_current)
     versions = versions[columns.are_of_kinds(versions, TRACKED_KINDS)]
 
-    def identify_groups(dense_ids: Numbers) -> Numbers:
-        return columns.column("owner")[dense_ids].astype(np.int64) * len(DOMAINS) + columns.column("domain")[dense_ids]
-
-    groups, firsts = np.unique(identify_groups(versions), return_index=True)
-    checked = identify_groups(np.array([*columns.state.get(CHECKED_STATE, {})], np.int64))
+    groups, firsts = np.unique(number_groups(columns, versions), return_index=True)
+    checked = number_groups(columns, np.array([*columns.state.get(CHECKED_STATE, {})], np.int64))
     unchecked: list[int] = streams[versions[firsts[~np.isin(groups, checked)]]].tolist()
     return unchecked
 

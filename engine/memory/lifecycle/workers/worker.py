@@ -22,7 +22,7 @@ from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
 from engine.memory.lifecycle.deferred_sections import DeferredSections
 from engine.memory.lifecycle.documents.changes import find_changed_documents, find_interrupted_documents
 from engine.memory.lifecycle.early_messages import MIN_BACKLOG, EarlyMessages
-from engine.memory.lifecycle.insights.groups import GroupKey
+from engine.memory.lifecycle.insights.groups import GroupKey, number_groups
 from engine.memory.lifecycle.pipeline import MAX_ATTEMPTS, consolidate, read_batch, record_progress
 from engine.memory.lifecycle.revision.label_changes import find_changed_streams, find_outdated_streams, revise_group
 from engine.memory.lifecycle.state import ConsolidationState, find_pending_events
@@ -234,12 +234,8 @@ class ConsolidationWorker(Worker):
     def find_deferred_groups(self) -> set[GroupKey]:
         """Return the owners and domains that have deferred sections to process, or a long backlog."""
         columns = self._context.tenant.columns
-
-        def identify_groups(events: Numbers) -> Numbers:
-            return columns.column("owner")[events].astype(np.int64) * len(DOMAINS) + columns.column("domain")[events]
-
-        waiting, counts = np.unique(identify_groups(self._context.state.backlog.events), return_counts=True)
-        groups = np.union1d(identify_groups(self._list_deferred_events()), waiting[counts > _LONG_BACKLOG])
+        waiting, counts = np.unique(number_groups(columns, self._context.state.backlog.events), return_counts=True)
+        groups = np.union1d(number_groups(columns, self._list_deferred_events()), waiting[counts > _LONG_BACKLOG])
         return {GroupKey(columns.names[it // len(DOMAINS)], DOMAINS[it % len(DOMAINS)]) for it in groups.tolist()}
 
     def status(self, *, includes_deferred: bool = True) -> WorkerStatus:
