@@ -4,6 +4,7 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
+from engine.memory.lifecycle.forgetting.commands import GUESS_TEXT
 from engine.memory.lifecycle.tracking.progress import MIN_LATER_MESSAGES
 from engine.memory.lifecycle.tracking.task_endings import OVERDUE_DAYS, UNDATED_DAYS
 from tests.harness.minilm_model import needs_model
@@ -13,6 +14,8 @@ pytestmark = [needs_model, pytest.mark.slow]
 
 START = datetime(2025, 1, 6, 9, tzinfo=UTC)
 WORK = "The tender is back from the lawyers with two small changes, and the client has seen neither of them yet."
+PROPOSE = "mutation($input: ProposeInput!) { propose(input: $input) { __typename } }"
+GUESSED_FROM = "MATCH (:Proposal {category: 'plea'})-[:DERIVED_FROM]->(e:Event) RETURN e.content AS text"
 
 
 def say(user, text, day=0):
@@ -121,3 +124,21 @@ def test_the_profile_quotes_a_rule_with_the_words_that_say_what_it_is_about(ann)
     say(ann, "A temp paid one invoice twice in March. In future always match the number beforehand.")
 
     assert "paid one invoice twice in March. In future always match" in str(ann.profile())
+
+
+def test_a_stored_guess_is_withdrawn_if_its_message_is_no_forget_request(ann):
+    """Release 0.8.0 has stored such proposals for ordinary messages of work."""
+    (matter,) = ann.add("The van was bought on credit.", conversation="van").ids
+    for text in (WORK, "Don't keep the counter in memory, write it to a file."):
+        (message,) = ann.add(text, conversation=text).ids
+        links = [{"kind": "DERIVED_FROM", "target": {"id": message}}]
+        guess = {"text": GUESS_TEXT, "category": "plea", "command": "RetireItem", "input": {"id": matter}}
+        ann.graphql(PROPOSE, {"input": guess | {"links": links}})
+    assert len(ann.query(GUESSED_FROM)) >= 2
+
+    # The owner's items are checked after a change, as they are after an upgrade.
+    (other,) = chat(ann, 0, 1)
+    ann.memories(limit=1)
+    ann.forget(other)
+
+    wait_until(lambda: {row["text"][:10] for row in ann.query(GUESSED_FROM)} == {"Don't keep"})

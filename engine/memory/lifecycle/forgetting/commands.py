@@ -22,6 +22,7 @@ from engine.text.annotated_text import AnnotatedSentence
 from engine.text.corrections import remove_sentences
 from memql.catalog.kinds import CALL_KIND
 
+GUESS_TEXT = "The user may want this forgotten"
 _MAX_GUESSES = 6
 _PROPOSAL_SHARE = 4
 """A proposal has at most this fraction of `limits.erased_items`, since its messages take their copies along."""
@@ -77,9 +78,7 @@ def plan_guesses(reader: ChatReader, plea: ItemState, sentences: Sentences) -> I
         # The text of an earlier version may have a sentence that was hidden since.
         excluded = {"if_version"} if isinstance(step, RetireItem) else set()
         fields = step.model_dump(mode="json", exclude_defaults=True, exclude=excluded)
-        yield _propose(
-            plea, f"{create_plea_key(plea.id)}/{step.id}", "The user may want this forgotten", type(step), fields
-        )
+        yield _propose(plea, f"{create_plea_key(plea.id)}/{step.id}", GUESS_TEXT, type(step), fields)
 
 
 def plan_forgetting_all(plea: ItemState, stream: str) -> Propose:

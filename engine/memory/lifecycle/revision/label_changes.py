@@ -14,6 +14,7 @@ from engine.database.read.tracked_items import list_own_versions
 from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.batch import WORKER, StepContext, write_state
 from engine.memory.lifecycle.documents.update import update_changed_documents
+from engine.memory.lifecycle.forgetting.false_guesses import withdraw_false_guesses
 from engine.memory.lifecycle.ignored_sentences import IGNORED_STATE, digest_spans
 from engine.memory.lifecycle.insights.groups import GroupKey
 from engine.memory.lifecycle.reading_progress import plan_waiting
@@ -70,6 +71,7 @@ def revise_group(context: StepContext, reader: TurnReader, key: GroupKey) -> InT
             yield
     yield from update_changed_documents(context, key)
     if key.domain != ORGANIZATION:
+        withdraw_false_guesses(context, reader.model, key.owner)
         yield from track_group(context, reader, key, reads_all=bool(streams))
     if streams:
         with tenant.read_view(WORKER, ANY_TIME) as view:
