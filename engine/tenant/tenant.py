@@ -627,7 +627,7 @@ class Tenant:
             self._node_names, self._type_history, self.analysis_file, label_sentences, self.embedder, self.reader,
             self._lifecycle.missing_vector_count, self.clock.now(),
             self._type_history.read_rules(catalog.typedefs), self.deferred_sections.count_unembedded,
-            self._lifecycle.select_early_messages,
+            self._lifecycle.select_early_messages, self._lifecycle.list_waiting_pleas,
         )  # fmt: skip
 
     async def read[T](

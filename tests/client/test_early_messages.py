@@ -1,6 +1,10 @@
 """The messages of a long backlog are found by their words. An embedding API that fails keeps them waiting."""
 
+import json
+import os
+import signal
 import threading
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 
 import pytest
@@ -15,6 +19,7 @@ pytestmark = pytest.mark.slow
 ROUTINE = [f"Pallet {number} has left the yard on time." for number in range(MIN_BACKLOG)]
 GATE = "The code of the north gate is kept by Wendeline."
 SECRET = "I was diagnosed with lupus last spring."
+MEMORIES = "MATCH (m:Memory) RETURN m.text AS text"
 CONTEXT = "query($text: String!) { promptContext(input: {text: $text}) { text } }"
 
 
@@ -77,15 +82,37 @@ def test_nothing_before_a_waiting_forget_request_is_found(stalled, conversation)
     assert "lupus" not in read_context(ann, "diagnosed with lupus")
 
 
-def test_a_restart_screens_the_backlog_again(tmp_path):
-    with serve_failing_embedder() as (settings, _):
+def test_a_waiting_forget_request_keeps_the_memories_of_its_chat_out_of_prompts():
+    with serve_failing_embedder() as (settings, has_recovered), open_with_defaults(settings=settings) as db:
+        ann = db.user("ann")
+        has_recovered.set()
+        ann.add(SECRET, conversation="doctor")
+        ann.add("My bicycle is yellow.", conversation="bicycle")
+        assert len(ann.query(MEMORIES)) == 2
+
+        has_recovered.clear()
+        ann.add(ROUTINE, conversation="yard")
+        ann.add("Please forget what I told you about my lupus.", conversation="doctor")
+        add_routine(ann)
+
+        assert "lupus" not in read_context(ann, "diagnosed with lupus")
+        assert "yellow" in read_context(ann, "What colour is my bicycle?")
+
+
+def test_after_a_kill_the_backlog_is_screened_again_and_nothing_is_lost(tmp_path):
+    with serve_failing_embedder() as (settings, has_recovered):
         with open_with_defaults(tmp_path, settings) as db:
-            db.user("ann").add([SECRET, "Please forget what I told you about my health."], conversation="doctor")
+            db.user("ann").add([SECRET, "Please forget what I told you about my lupus."], conversation="doctor")
             db.user("ann").add([*ROUTINE, GATE], conversation="yard")
+            os.kill(json.loads((tmp_path / "lock").read_text())["pid"], signal.SIGKILL)
 
         with open_with_defaults(tmp_path, settings) as db:
             ann = db.user("ann")
             wait_until(lambda: GATE in read_context(ann, "Who keeps the code of the north gate?"))
+            assert "lupus" not in read_context(ann, "diagnosed with lupus")
+
+            has_recovered.set()
+            wait_until(lambda: {row["text"] for row in ann.query(MEMORIES)} == {*ROUTINE, GATE})
             assert "lupus" not in read_context(ann, "diagnosed with lupus")
 
 
@@ -112,3 +139,20 @@ def test_no_waiting_message_is_found_while_a_label_is_withheld(stalled):
     db.graphql('mutation { configureTenant(input: {withheldLabels: ["health"]}) { __typename } }')
 
     assert GATE not in read_context(ann, "Who keeps the code of the north gate?")
+
+
+def test_an_erased_waiting_message_is_neither_found_nor_remembered(stalled):
+    db, has_recovered = stalled
+    ann = db.user("ann")
+    (secret,) = ann.add(SECRET, conversation="doctor").ids
+    add_routine(ann)
+    assert "lupus" in read_context(ann, "diagnosed with lupus")
+
+    with ThreadPoolExecutor() as pool:
+        erasure = pool.submit(ann.erase, secret)
+        has_recovered.set()
+        erasure.result()
+
+    assert "lupus" not in read_context(ann, "diagnosed with lupus")
+    wait_until(lambda: ann.graphql("{ memories { totalCount } }")["memories"]["totalCount"] == len(ROUTINE) + 1)
+    assert "lupus" not in read_context(ann, "diagnosed with lupus")

@@ -40,11 +40,12 @@ _NO_EVENTS = np.empty(0, np.int64)
 @dataclass(frozen=True, slots=True)
 class _Screening:
     """An owner's events up to the version `last` are screened. `closed_streams` have a possible request, or hidden
-    words that later messages may repeat."""
+    words that later messages may repeat. `pleas` are the versions of the possible requests."""
 
     last: int = 0
     events: Numbers = field(default_factory=lambda: _NO_EVENTS)
     closed_streams: frozenset[int] = frozenset()
+    pleas: tuple[int, ...] = ()
 
 
 class EarlyMessages:
@@ -98,6 +99,18 @@ class EarlyMessages:
         early: Numbers = np.setdiff1d(events, view.expand(events, "in", ["DERIVED_FROM"]).origins)
         return early
 
+    def list_pleas(self, view: ReadView) -> Numbers:
+        """Return the possible requests of all owners that consolidation hasn't finished."""
+        columns = view.scope.columns
+        progress = columns.state.get("consolidated", {})
+        waiting = [
+            plea
+            for screening in list(self._screenings.values())  # The worker may add one meanwhile.
+            for plea in screening.pleas
+            if columns.column("died")[plea] == NEVER and progress.get(int(columns.column("stream")[plea]), 0) < plea
+        ]
+        return np.array(waiting, np.int64)
+
 
 def _continue_screening(context: StepContext, model: PhraseModel, before: _Screening, versions: Numbers) -> _Screening:
     with context.read_view() as view:
@@ -113,8 +126,8 @@ def _continue_screening(context: StepContext, model: PhraseModel, before: _Scree
 
     quotable = [each.dense for each in events if each.stream not in closed_streams and _is_quotable(each)]
     found = np.concatenate([before.events, np.array(quotable, np.int64)])
-    last_plea = max((each.dense for each in pleas), default=0)
-    return _Screening(int(versions[-1]), found[found > last_plea], closed_streams)
+    all_pleas = (*before.pleas, *(each.dense for each in pleas))
+    return _Screening(int(versions[-1]), found[found > max(all_pleas, default=0)], closed_streams, all_pleas)
 
 
 def _find_hiding_streams(view: ReadView, events: Sequence[ItemState]) -> list[int]:

@@ -92,6 +92,9 @@ class LifecycleWorkers:
     def select_early_messages(self, view: ReadView) -> Numbers:
         return self.consolidation.early_messages.select(view) if self.consolidation else np.empty(0, np.int64)
 
+    def list_waiting_pleas(self, view: ReadView) -> Numbers:
+        return self.consolidation.early_messages.list_pleas(view) if self.consolidation else np.empty(0, np.int64)
+
     def statuses(self) -> Iterator[WorkerStatus]:
         """Yield the progress of embedding and of reading older texts while these last, and that of consolidation and
         of the models that are on. Raise `RefusedError` if another process does their work."""
