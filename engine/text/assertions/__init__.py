@@ -21,7 +21,7 @@ from engine.text.labels.labels import Act
 WEIGHTS_FOLDER = Path(__file__).with_name("weights")
 MIN_CERTAINTIES = {
     Act.HEALTH: 0.4,
-    Act.INSTRUCTION: 0.5,
+    Act.INSTRUCTION: 0.65,
     Act.ABOUT: 0.7,
     Act.TASTE: 0.7,
     Act.GOAL: 0.5,
