@@ -386,7 +386,8 @@ class ConsolidationWorker(Worker):
 
     def _screen_backlog(self) -> None:
         """Make long backlogs findable by their words, which takes a small part of the time that they need."""
-        state, columns = self._context.state, self._context.tenant.columns
+        state = self._context.state
+        columns = self._context.tenant.columns
         if len(state.backlog.events) >= MIN_BACKLOG:
             state.update_backlog(create_scope(columns, columns.position, WORKER, None))
 
