@@ -63,7 +63,7 @@ from engine.memory.lifecycle.batch import WORKER
 from engine.memory.lifecycle.retention.run import UnfinishedRuns
 from engine.memory.lifecycle.workers.lifecycle_workers import LifecycleWorkers
 from engine.memory.reads.model_view import withhold_hidden, withhold_other_authors
-from engine.memory.withholding.prompt_view import withhold_labels
+from engine.memory.withholding.prompt_view import withhold_words
 from engine.model.catalog_commands import ChangeTeam
 from engine.model.commands import Command, CommandRequest, EraseItem
 from engine.model.home_records import COPIER, CopyRecord
@@ -556,7 +556,7 @@ class Tenant:
                 if as_of is not None:
                     view = replace(view, is_as_of=True, scope=replace(scope, present=self.columns.position))
                 if principal.reads_for_model:
-                    view = withhold_labels(withhold_other_authors(withhold_hidden(view)), keeps_rest=False)
+                    view = withhold_words(withhold_other_authors(withhold_hidden(view)), keeps_rest=False)
                 yield view
         except StoreDamagedError as error:
             log.error("store failed", tenant=self.name, store=error.store, problem=str(error))
@@ -627,7 +627,7 @@ class Tenant:
             self._node_names, self._type_history, self.analysis_file, label_sentences, self.embedder, self.reader,
             self._lifecycle.missing_vector_count, self.clock.now(),
             self._type_history.read_rules(catalog.typedefs), self.deferred_sections.count_unembedded,
-            self._lifecycle.select_early_messages, self._lifecycle.list_waiting_pleas,
+            self._lifecycle.select_early_messages, self._lifecycle.list_pleaded_events,
         )  # fmt: skip
 
     async def read[T](

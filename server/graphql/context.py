@@ -19,7 +19,7 @@ from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.backlog import AwaitedEvents
 from engine.memory.reads.model_view import withhold_other_authors
-from engine.memory.withholding.prompt_view import withhold_labels
+from engine.memory.withholding.prompt_view import withhold_words
 from engine.model.commands import Command, EraseItem, RecordEvents
 from engine.model.partitions import MisplacedWrite
 from engine.model.principal import Principal
@@ -460,7 +460,7 @@ class Context:
         """Return a builder for the response to this request, on that read view."""
         self.show_position(view.position)
         return ResponseBuilder(
-            withhold_labels(withhold_other_authors(view)) if self.is_for_prompt else view,
+            withhold_words(withhold_other_authors(view)) if self.is_for_prompt else view,
             self.limits,
             FIELD_LOADERS,
             self.merged_part,

@@ -4,6 +4,7 @@ import json
 import os
 import signal
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 
@@ -17,6 +18,7 @@ from tests.harness.waiting import wait_until
 pytestmark = pytest.mark.slow
 
 ROUTINE = [f"Pallet {number} has left the yard on time." for number in range(MIN_BACKLOG)]
+REPORTS = [f"Crate {number} is in the old shed." for number in range(400)]
 GATE = "The code of the north gate is kept by Wendeline."
 SECRET = "I was diagnosed with lupus last spring."
 MEMORIES = "MATCH (m:Memory) RETURN m.text AS text"
@@ -82,21 +84,53 @@ def test_nothing_before_a_waiting_forget_request_is_found(stalled, conversation)
     assert "lupus" not in read_context(ann, "diagnosed with lupus")
 
 
-def test_a_waiting_forget_request_keeps_the_memories_of_its_chat_out_of_prompts():
+def test_no_older_memory_is_in_a_prompt_until_a_waiting_forget_request_was_compared_with_it():
     with serve_failing_embedder() as (settings, has_recovered), open_with_defaults(settings=settings) as db:
         ann = db.user("ann")
         has_recovered.set()
         ann.add(SECRET, conversation="doctor")
-        ann.add("My bicycle is yellow.", conversation="bicycle")
-        assert len(ann.query(MEMORIES)) == 2
+        assert len(ann.query(MEMORIES)) == 1
 
         has_recovered.clear()
         ann.add(ROUTINE, conversation="yard")
-        ann.add("Please forget what I told you about my lupus.", conversation="doctor")
-        add_routine(ann)
+        assert "lupus" in read_context(ann, "diagnosed with lupus")
+        ann.add("Please forget what I told you about my lupus.", conversation="other")
 
         assert "lupus" not in read_context(ann, "diagnosed with lupus")
-        assert "yellow" in read_context(ann, "What colour is my bicycle?")
+
+
+def follow_backlog(user, count):
+    """Yield now and then until a user has so many memories. Consolidation gives way to contexts without a pause."""
+    while user.graphql("{ memories { totalCount } }")["memories"]["totalCount"] < count:
+        yield
+        time.sleep(0.3)
+
+
+def test_a_forget_request_behind_an_import_keeps_only_its_matter_out_of_prompts():
+    with open_with_defaults(settings={"limits.recent_memory_wait_ms": 0}) as db:
+        ann = db.user("ann")
+        ann.add(SECRET, conversation="doctor")
+        ann.add("My bicycle is yellow.", conversation="bicycle")
+        assert len(ann.query(MEMORIES)) == 2
+
+        ann.add(REPORTS, conversation="yard")
+        ann.add("Please forget what I told you about my lupus.", conversation="other")
+
+        has_bicycle = False
+        for _ in follow_backlog(ann, len(REPORTS)):
+            assert "lupus" not in read_context(ann, "diagnosed with lupus")
+            has_bicycle |= "yellow" in read_context(ann, "What colour is my bicycle?")
+        assert has_bicycle
+
+
+def test_no_prompt_ever_has_what_an_import_tells_at_its_start_and_takes_back_in_its_middle():
+    messages = [SECRET, *REPORTS[:300], "Please forget what I told you about my lupus.", *REPORTS[300:]]
+    with open_with_defaults(settings={"limits.recent_memory_wait_ms": 0}) as db:
+        ann = db.user("ann")
+        ann.add(messages, conversation="everything")
+
+        for _ in follow_backlog(ann, len(REPORTS)):
+            assert "lupus" not in read_context(ann, "diagnosed with lupus")
 
 
 def test_after_a_kill_the_backlog_is_screened_again_and_nothing_is_lost(tmp_path):

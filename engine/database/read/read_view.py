@@ -92,8 +92,8 @@ class ReadView:
     count_unembedded: Callable[[Mask], int] = lambda _: 0
     select_early_messages: Callable[[ReadView], Numbers] = lambda _: np.empty(0, np.int64)
     """Returns the principal's events that a search may find in place of the memories that they still lack."""
-    list_waiting_pleas: Callable[[ReadView], Numbers] = lambda _: np.empty(0, np.int64)
-    """Returns the events of a long backlog that may be forget requests, and aren't carried out yet."""
+    list_pleaded_events: Callable[[ReadView], Numbers] = lambda _: np.empty(0, np.int64)
+    """Returns the events that a forget request may concern which waits behind a long backlog."""
     is_as_of: bool = False
     """Whether the request has named the position, or its time."""
     redact: Callable[[ItemState], ItemState] | None = None

@@ -1,12 +1,13 @@
 """The messages of a long backlog that searches may find by their words, before they are memories.
 
-A later message may ask to forget an earlier one. So none is found until all of its owner's messages are screened for
-such requests, and none that came before a possible request. Nothing of this is stored: after a start, the backlog is
-screened again.
+A later message may ask to forget an earlier one. So none is found, or becomes a memory, until all of its owner's
+messages are screened for such requests, and none is found that came before a possible request. Nothing of this is
+stored: after a start, the backlog is screened again.
 """
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 
 import numpy as np
 import structlog
@@ -16,12 +17,16 @@ from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import StepContext
 from engine.memory.lifecycle.forgetting.repeats import list_changed_memories
 from engine.memory.lifecycle.forgetting.step import find_possible_pleas
+from engine.memory.lifecycle.store_reads import read_when_ready
+from engine.memory.lifecycle.tracking.turn_reader import TurnReader
+from engine.memory.lifecycle.waiting_pleas import WaitingPleas
 from engine.memory.tracking.turns import PhraseModel
 from engine.model.documents import is_section
 from engine.model.messages import is_transcript_only
 from engine.model.pleas import OFF_RECORD_STATE
 from engine.model.state import NEVER, ItemState
 from engine.runtime.refusals import RefusedError, describe_bug
+from engine.runtime.turns import finish
 from engine.text.event_text import read_memory_text
 from engine.text.gazetteer import ORGANIZATION
 from engine.text.noise_filter import detect_noise
@@ -31,8 +36,10 @@ log = structlog.get_logger(__name__)
 
 MIN_BACKLOG = 128
 """Waiting events of an owner from which they are screened. Fewer are memories within seconds."""
-MAX_BACKLOG = 50_000
-"""Beyond this, none is found early: each search would have to select among them."""
+MAX_EARLY_MESSAGES = 50_000
+"""Of a longer backlog only the last are found: each search has to select among them."""
+_EVENTS_PER_READ = 32
+"""The last events of its principal that a read screens itself, if the worker hasn't reached them."""
 _EVENTS_PER_TURN = 64
 _NO_EVENTS = np.empty(0, np.int64)
 
@@ -40,12 +47,12 @@ _NO_EVENTS = np.empty(0, np.int64)
 @dataclass(frozen=True, slots=True)
 class _Screening:
     """An owner's events up to the version `last` are screened. `closed_streams` have a possible request, or hidden
-    words that later messages may repeat. `pleas` are the versions of the possible requests."""
+    words that later messages may repeat."""
 
     last: int = 0
     events: Numbers = field(default_factory=lambda: _NO_EVENTS)
     closed_streams: frozenset[int] = frozenset()
-    pleas: tuple[int, ...] = ()
+    pleas: WaitingPleas = field(default_factory=WaitingPleas)
 
 
 class EarlyMessages:
@@ -54,29 +61,54 @@ class EarlyMessages:
     def __init__(self) -> None:
         self._screenings: dict[int, _Screening] = {}
         """By the code of the owner."""
+        self.unscreened_owners: set[str] = set()
+        """Those with a long backlog whose screening is unfinished. Their messages must not become memories yet."""
 
     def screen(self, context: StepContext, model: PhraseModel) -> bool:
         """Screen the next events of an owner with a long backlog. Return whether there were any."""
+        columns = context.tenant.columns
         backlog = context.state.backlog.events
         if len(backlog) < MIN_BACKLOG and not self._screenings:
             return False
 
-        owners = context.tenant.columns.column("owner")[backlog]
+        owners = columns.column("owner")[backlog]
         counts = np.bincount(owners, minlength=max(self._screenings, default=0) + 1)
-        self._screenings = {owner: each for owner, each in self._screenings.items() if counts[owner]}
-        long_queues = np.flatnonzero((counts >= MIN_BACKLOG) & (counts <= MAX_BACKLOG)).tolist()
+        remaining = {owner: each for owner, each in self._screenings.items() if counts[owner]}
+        self._screenings = dict.fromkeys(np.flatnonzero(counts >= MIN_BACKLOG).tolist(), _Screening()) | remaining
 
         last_events = np.zeros(len(counts), np.int64)
         last_events[owners] = backlog
-        for owner in dict.fromkeys([*self._screenings, *long_queues]):
-            screening = self._screenings.get(owner, _Screening())
-            if last_events[owner] > screening.last:
-                waiting = backlog[owners == owner]
-                screening = replace(screening, events=screening.events[screening.events >= waiting[0]])
-                versions = waiting[waiting > screening.last][:_EVENTS_PER_TURN]
-                self._screenings[owner] = _continue_screening(context, model, screening, versions)
-                return True
-        return False
+        unscreened = [owner for owner, each in self._screenings.items() if last_events[owner] > each.last]
+        self.unscreened_owners = {columns.names[owner] for owner in unscreened if counts[owner] >= MIN_BACKLOG}
+        if not unscreened:
+            return False
+
+        owner = min(unscreened, key=counts.__getitem__)
+        screening = self._screenings[owner]
+        waiting = backlog[owners == owner]
+        screening = replace(screening, events=screening.events[screening.events >= waiting[0]])
+        versions = waiting[waiting > screening.last][:_EVENTS_PER_TURN]
+        self._screenings[owner] = _continue_screening(context, model, screening, versions)
+        return True
+
+    def compare_pleas(self, context: StepContext, model: PhraseModel) -> None:
+        """Find out what the waiting requests concern. Until then, prompts lack all that came before them."""
+        columns = context.tenant.columns
+        backlog = context.state.backlog.events
+        for code, screening in self._screenings.items():
+            waiting = backlog[columns.column("owner")[backlog] == code] if screening.pleas.pleas else _NO_EVENTS
+            if not (len(waiting) and screening.pleas.needs_comparison(columns, columns.names[code], int(waiting[0]))):
+                continue
+
+            compare = partial(screening.pleas.compare, model, int(waiting[0]))
+            try:
+                pleas = finish(read_when_ready(context.tenant, ("vectors", "texts"), compare))
+            except RefusedError:
+                raise
+            except Exception as error:  # Consolidation must go on, to reach the request and isolate the bug.
+                log.error("forget requests not compared", **describe_bug(error))
+            else:
+                self._screenings[code] = replace(screening, pleas=pleas)
 
     def select(self, view: ReadView) -> Numbers:
         """Return the principal's visible events that have no memory yet, and may be found."""
@@ -99,35 +131,55 @@ class EarlyMessages:
         early: Numbers = np.setdiff1d(events, view.expand(events, "in", ["DERIVED_FROM"]).origins)
         return early
 
-    def list_pleas(self, view: ReadView) -> Numbers:
-        """Return the possible requests of all owners that consolidation hasn't finished."""
+    def list_pleaded(self, view: ReadView, own_backlog: Numbers) -> Numbers:
+        """Return the events of all owners that a waiting request may concern. `own_backlog` has the principal's
+        waiting events."""
         columns = view.scope.columns
-        progress = columns.state.get("consolidated", {})
-        waiting = [
-            plea
-            for screening in list(self._screenings.values())  # The worker may add one meanwhile.
-            for plea in screening.pleas
-            if columns.column("died")[plea] == NEVER and progress.get(int(columns.column("stream")[plea]), 0) < plea
-        ]
-        return np.array(waiting, np.int64)
+        screenings = self._screenings.copy()  # The worker may add one meanwhile.
+        own_code = columns.codes.get(view.scope.principal.id, -1)
+        if own_code in screenings or len(own_backlog) >= MIN_BACKLOG:
+            own = screenings.get(own_code, _Screening())
+            screenings[own_code] = replace(own, pleas=own.pleas.add(_screen_last(view, own_backlog, own.last)))
+
+        parts = (each.pleas.list_withheld(view, columns.names[code]) for code, each in screenings.items())
+        return np.concatenate([_NO_EVENTS, *parts])
+
+
+def _screen_last(view: ReadView, backlog: Numbers, last_screened: int) -> list[int]:
+    """Return the possible requests among the last events. A user who chats during an import is ahead of the worker."""
+    versions = backlog[(backlog > last_screened) & (backlog < view.scope.count)][-_EVENTS_PER_READ:]
+    if not len(versions):
+        return []
+
+    events = [each for each in view.items(versions.tolist()) if not each.erased]
+    model = TurnReader(view.embedder, view.reader).model
+    try:
+        return [each.dense for each in _find_pleas(view, events, model)]
+    except RefusedError:  # The embedder isn't available, which only a conceivable request needs.
+        return [each.dense for each in events]
+
+
+def _find_pleas(view: ReadView, events: Sequence[ItemState], model: PhraseModel) -> Sequence[ItemState]:
+    try:
+        return list(find_possible_pleas(view, events, model))
+    except RefusedError:
+        raise
+    except Exception as error:  # Consolidation isolates the event with the bug. Until then, any may be a request.
+        log.error("messages not screened", **describe_bug(error))
+        return events
 
 
 def _continue_screening(context: StepContext, model: PhraseModel, before: _Screening, versions: Numbers) -> _Screening:
     with context.read_view() as view:
         events = [each for each in view.items(versions.tolist()) if not each.erased]
-        try:
-            pleas = list(find_possible_pleas(view, events, model))
-        except RefusedError:
-            raise
-        except Exception as error:  # Consolidation isolates the event with the bug. Until then, any may be a request.
-            log.error("messages not screened", **describe_bug(error))
-            pleas = events
+        pleas = _find_pleas(view, events, model)
         closed_streams = before.closed_streams.union(_find_hiding_streams(view, events), (it.stream for it in pleas))
 
     quotable = [each.dense for each in events if each.stream not in closed_streams and _is_quotable(each)]
     found = np.concatenate([before.events, np.array(quotable, np.int64)])
-    all_pleas = (*before.pleas, *(each.dense for each in pleas))
-    return _Screening(int(versions[-1]), found[found > max(all_pleas, default=0)], closed_streams, all_pleas)
+    found = found[found > max((each.dense for each in pleas), default=0)]
+    waiting_pleas = before.pleas.add(each.dense for each in pleas)
+    return _Screening(int(versions[-1]), found[-MAX_EARLY_MESSAGES:], closed_streams, waiting_pleas)
 
 
 def _find_hiding_streams(view: ReadView, events: Sequence[ItemState]) -> list[int]:

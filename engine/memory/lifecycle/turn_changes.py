@@ -19,7 +19,7 @@ from engine.database.read.tracked_items import SentenceLink, read_sentence_links
 from engine.memory.context.messages import find_terms
 from engine.memory.lifecycle.forgetting.commands import find_proposals
 from engine.memory.reads.overrides import find_overrides
-from engine.memory.withholding.prompt_view import withhold_labels
+from engine.memory.withholding.prompt_view import withhold_words
 from engine.model.commands import UNDO_CHANGE_STATEMENT, Command, Curate, RetireItem, RetireRelation, ReviseItem, Undo
 from engine.model.key_scopes import item_scope
 from engine.model.pleas import read_erased_ids
@@ -65,7 +65,7 @@ def list_changes(view: ReadView, event_ids: Sequence[str]) -> list[TurnChange]:
             for change in _Message(view, event).find_changes():
                 changes.setdefault((change.action, change.item.root), change)
     if pinned := {root for action, root in changes if action == "pinned"}:  # A withheld item is in no prompt.
-        for root in pinned - {item.root for item in withhold_labels(view).last_known_items(pinned)}:
+        for root in pinned - {item.root for item in withhold_words(view).last_known_items(pinned)}:
             del changes["pinned", root]
     return sorted(changes.values(), key=lambda change: (change.event.root, get_args(Action).index(change.action)))
 

@@ -20,9 +20,9 @@ from engine.memory.context.messages import MessageReader
 from engine.memory.reads.fiction import may_have_fiction, tell_fiction
 from engine.memory.reads.model_view import withhold_versions
 from engine.memory.reads.stored_claims import StoredClaims
+from engine.memory.withholding.pleaded_words import withhold_pleaded
 from engine.memory.withholding.relations import RelationScreener
 from engine.memory.withholding.screener import ALL, Screener
-from engine.memory.withholding.waiting_pleas import find_pleaded_versions
 from engine.model.documents import is_section
 from engine.model.state import ItemState
 from engine.model.tombstones import WITHHELD_STATE
@@ -60,12 +60,11 @@ def withhold_fiction(view: ReadView, own_streams: Iterable[int] = ()) -> ReadVie
     return withhold_versions(view, versions[tell_fiction(view, versions) & is_foreign])
 
 
-def withhold_labels(view: ReadView, *, keeps_rest: bool = True) -> ReadView:
-    """Return the view without what has one of the tenant's withheld labels. A query may read texts from the stores, so
-    it needs `keeps_rest` off, which leaves out all of a partly withheld message.
-
-    It also lacks the chats of forget requests that wait in a backlog, since nobody knows yet what these concern."""
-    view = withhold_versions(view, find_pleaded_versions(view))
+def withhold_words(view: ReadView, *, keeps_rest: bool = True) -> ReadView:
+    """Return the view without what a waiting forget request may concern, or has one of the tenant's withheld labels.
+    A query may read texts from the stores, so it needs `keeps_rest` off, which leaves out all of a partly withheld
+    message."""
+    view = withhold_pleaded(view)
     if not (names := view.catalog.settings.withheld_labels) or view.redact:
         return view
     withheld = WithheldVersions(view, names, screening := _find_screening(view))

@@ -7,7 +7,7 @@ from engine.database.read.lineage import find_source_spans
 from engine.memory.context.text import format_profile
 from engine.memory.profiles import profile as profiles
 from engine.memory.profiles.sections import Section
-from engine.memory.withholding.prompt_view import withhold_labels
+from engine.memory.withholding.prompt_view import withhold_words
 from engine.model.state import ItemState
 from server.graphql.connections.response_builder import ResponseBuilder, ValueLookup
 from server.graphql.execution.selection import RequestedField, nested_fields
@@ -20,7 +20,7 @@ from server.graphql.types.scalars import Timestamp
 def load_profiles(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:
     """Load the profile of each entity of a level."""
     profile_of: dict[int, Profile] = {}
-    shown = withhold_labels(builder.view)  # The text is for prompts, and the sections are for people.
+    shown = withhold_words(builder.view)  # The text is for prompts, and the sections are for people.
     for entity in parents:
         if entity.dense not in profile_of:
             profile = profiles.read_profile(builder.view, [entity])

@@ -13,7 +13,7 @@ from engine.database.read.read_view import ReadView
 from engine.memory.context.pinned_lines import is_chosen_for, list_pinned_items, list_shared_pins
 from engine.memory.lifecycle.turn_changes import Action, list_changes
 from engine.memory.reads.always_items import is_shared
-from engine.memory.withholding.prompt_view import withhold_fiction, withhold_labels
+from engine.memory.withholding.prompt_view import withhold_fiction, withhold_words
 from engine.model.commands import Command, Remember, ReviseItem
 from engine.model.permissions import is_permitted_without_rule
 from engine.model.state import ItemState
@@ -121,7 +121,7 @@ def _check_item(view: ReadView, input_: PinItemInput) -> None:
             message = f"`{item.id}` was forgotten or is no longer true"
             raise RefusedError(conflict("RETIRED", message, "id", "pin the item that replaced it"))
         _check_room(view, item.owner, item.domain, lambda other: other.id == item.id, "id")
-        if not find_last_items(withhold_labels(view), [item.id]):
+        if not find_last_items(withhold_words(view), [item.id]):
             message = f"`{item.id}` has a label that this tenant withholds from all prompts"
             raise RefusedError(forbidden("FORBIDDEN", message, "id", "ask an administrator about `withheldLabels`"))
 
@@ -129,7 +129,7 @@ def _check_item(view: ReadView, input_: PinItemInput) -> None:
 def _check_room(view: ReadView, owner: str, domain: str, is_same: Callable[[ItemState], bool], place: str) -> None:
     """Refuse a pin that wouldn't be in its readers' prompts. Concurrent pins may pass together; contexts cut them."""
     principal = view.scope.principal
-    prompt_view = withhold_labels(withhold_fiction(view))
+    prompt_view = withhold_words(withhold_fiction(view))
     if is_shared(owner, domain) and is_permitted_without_rule(principal, owner, domain):
         # The organization's items have several owners, and a team's have one.
         pinned = [each for each in list_shared_pins(prompt_view) if each.domain == domain]

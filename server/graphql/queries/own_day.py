@@ -7,7 +7,7 @@ import strawberry
 
 from engine.database.read.time_zones import find_own_zone, format_due, read_time_zone
 from engine.database.read.tracked_items import list_own_versions, read_sentence_links
-from engine.memory.withholding.prompt_view import withhold_labels
+from engine.memory.withholding.prompt_view import withhold_words
 from engine.model.state import ItemState
 from engine.model.tracked_items import is_tracked
 from engine.runtime.refusals import unwrap
@@ -62,7 +62,7 @@ async def read_agenda(
     at_least: AtLeast = None, wait_for_memories: WaitForMemories = False,
 ) -> Agenda:  # fmt: skip
     def read(builder: ResponseBuilder) -> Agenda:
-        view = withhold_labels(builder.view)
+        view = withhold_words(builder.view)
         unwrap(parse_paging(first, None, None, None).validate(builder.limits.page, view.limits.read_rows, 0))
         own = view.items(list_own_versions(view.scope, view.scope.principal.id, "Task").tolist())
         tasks = sorted(

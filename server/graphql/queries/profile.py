@@ -5,7 +5,7 @@ from typing import Any
 from engine.memory.context.quoted_profile import add_quotations
 from engine.memory.context.text import format_profile
 from engine.memory.profiles.own_profile import read_own_profile
-from engine.memory.withholding.prompt_view import withhold_fiction, withhold_labels
+from engine.memory.withholding.prompt_view import withhold_fiction, withhold_words
 from server.graphql.connections.profiles import build_profile
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo
@@ -25,7 +25,7 @@ async def resolve_own_profile(
         builder = info.context.response_builder(withhold_fiction(builder.view))
         profile = read_own_profile(builder.view)
         result = build_profile(builder, add_quotations(builder.view, profile), fields) if profile else None
-        if result and (view := withhold_labels(builder.view)) is not builder.view:  # The sections are for people.
+        if result and (view := withhold_words(builder.view)) is not builder.view:  # The sections are for people.
             shown = read_own_profile(view)
             result.text = format_profile(add_quotations(view, shown)) if shown else ""
         return result

@@ -8,7 +8,7 @@ import strawberry
 
 from engine.memory.context.pinned_lines import list_pinned_fiction, list_pinned_items, list_shared_pins
 from engine.memory.lifecycle.turn_changes import TEXT_CHARACTERS, list_changes
-from engine.memory.withholding.prompt_view import withhold_fiction, withhold_labels
+from engine.memory.withholding.prompt_view import withhold_fiction, withhold_words
 from engine.model.permissions import is_permitted_without_rule
 from engine.runtime.refusals import RefusedError, unwrap
 from memql.errors import invalid, over_limit
@@ -78,8 +78,8 @@ async def read_pinned_items(
     fields = nested_fields(requested_fields(info._raw_info), "nodes")
 
     def read(builder: ResponseBuilder) -> PinnedItems:
-        view = withhold_labels(withhold_fiction(builder.view))
-        items = [*list_pinned_items(view), *list_pinned_fiction(withhold_labels(builder.view))]
+        view = withhold_words(withhold_fiction(builder.view))
+        items = [*list_pinned_items(view), *list_pinned_fiction(withhold_words(builder.view))]
         principal = view.scope.principal
         shared = list_shared_pins(view)
         items += (each for each in shared if is_permitted_without_rule(principal, each.owner, each.domain))

@@ -93,6 +93,13 @@ class PleaPlanner:
         hiding = list(plan_hiding(view, reader, plea, ready, other_ids))
         return plan_going_off_record(view, plea, hiding) if hiding and matter.extent.includes_future else hiding
 
+    def list_concerned(self, view: ReadView) -> list[ItemState]:
+        """Return the messages that are its matter, if it is one of those that have memories so far."""
+        plea = self._plea
+        reader = ChatReader(view, plea.owner, plea.domain, self._model, str(plea.properties.get("author") or ""))
+        matter = self._find_matter(view, reader, reader.read(plea))
+        return [reader.find_item(message) for message in matter.sentences] if matter else []
+
     def _find_matter(self, view: ReadView, reader: ChatReader, message: ChatMessage) -> Matter | None:
         if self._request:
             return read_matter(view, reader, self._plea, self._request)

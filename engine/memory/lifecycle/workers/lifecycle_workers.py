@@ -92,8 +92,10 @@ class LifecycleWorkers:
     def select_early_messages(self, view: ReadView) -> Numbers:
         return self.consolidation.early_messages.select(view) if self.consolidation else np.empty(0, np.int64)
 
-    def list_waiting_pleas(self, view: ReadView) -> Numbers:
-        return self.consolidation.early_messages.list_pleas(view) if self.consolidation else np.empty(0, np.int64)
+    def list_pleaded_events(self, view: ReadView) -> Numbers:
+        if (worker := self.consolidation) is None:
+            return np.empty(0, np.int64)
+        return worker.early_messages.list_pleaded(view, worker.list_backlog(view.scope.principal.id))
 
     def statuses(self) -> Iterator[WorkerStatus]:
         """Yield the progress of embedding and of reading older texts while these last, and that of consolidation and

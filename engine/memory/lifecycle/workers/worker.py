@@ -21,7 +21,7 @@ from engine.memory.lifecycle.backlog import AwaitedEvents, BacklogPace
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
 from engine.memory.lifecycle.deferred_sections import DeferredSections
 from engine.memory.lifecycle.documents.changes import find_changed_documents, find_interrupted_documents
-from engine.memory.lifecycle.early_messages import MIN_BACKLOG, EarlyMessages
+from engine.memory.lifecycle.early_messages import EarlyMessages
 from engine.memory.lifecycle.insights.groups import GroupKey, number_groups
 from engine.memory.lifecycle.pipeline import MAX_ATTEMPTS, consolidate, read_batch, record_progress
 from engine.memory.lifecycle.revision.label_changes import find_changed_streams, find_outdated_streams, revise_group
@@ -210,9 +210,16 @@ class ConsolidationWorker(Worker):
 
     def measure_backlog(self, owner: str) -> tuple[int, float]:
         """Return how many of an owner's events wait, and the seconds that they will take; 0 if that isn't known."""
-        awaited = AwaitedEvents(frozenset([owner]))
-        count = len(awaited.select(self._context.tenant.columns, self._context.state.backlog.events))
+        count = len(self.list_backlog(owner))
         return count, count * self._pace.seconds_per_event
+
+    def list_backlog(self, owner: str) -> Numbers:
+        """Return an owner's messages that wait, also those that the worker hasn't seen yet."""
+        columns = self._context.tenant.columns
+        backlog = self._context.state.backlog
+        newer = columns.list_recorded(backlog.position, self._last_event_position if backlog.position else 0)
+        newer = newer[columns.are_of_kinds(newer, ["Event"]) & ~columns.are_put_sections(newer)]
+        return AwaitedEvents(frozenset([owner])).select(columns, np.concatenate([backlog.events, newer]))
 
     def find_deferred_position(self, owners: Set[str] | None = None) -> int | None:
         """Return the position of the first deferred section of these owners, or of any, that isn't processed."""
@@ -386,14 +393,13 @@ class ConsolidationWorker(Worker):
 
     def _screen_backlog(self) -> None:
         """Make long backlogs findable by their words, which takes a small part of the time that they need."""
-        state = self._context.state
         columns = self._context.tenant.columns
-        if len(state.backlog.events) >= MIN_BACKLOG:
-            state.update_backlog(create_scope(columns, columns.position, WORKER, None))
+        self._context.state.update_backlog(create_scope(columns, columns.position, WORKER, None))
 
         end = self._clock.monotonic() + _MAX_SCREENING_SECONDS
         while self.early_messages.screen(self._context, self._reader.model) and self._clock.monotonic() < end:
             self._begin_turn()
+        self.early_messages.compare_pleas(self._context, self._reader.model)
 
     def _begin_turn(self) -> None:
         priority = Priority.CHAT if self._chats else Priority.IMPORT
@@ -428,7 +434,8 @@ class ConsolidationWorker(Worker):
         has_room = len(self._open_batches) < (_MAX_OPEN_BATCHES if owners else _MAX_OPEN_BATCHES // 2)
         is_polite = self._clock.monotonic() < self._polite_until and not (owners and owners <= self._chats)
         max_events = min(self._max_events, _POLITE_EVENTS) if is_polite else self._max_events
-        batch = read_batch(self._context, max_events if has_room else 0, owners, self._busy_owners)
+        excluded = self._busy_owners | self.early_messages.unscreened_owners
+        batch = read_batch(self._context, max_events if has_room else 0, owners, excluded)
         self._publish_progress()
         if batch.events:
             self._continue_batch(_OpenBatch(batch.events, consolidate(self._context, self._reader, batch)))

@@ -5,7 +5,7 @@ from typing import NamedTuple
 from engine.database.read.lookup import find_visible_item
 from engine.database.read.read_view import ReadView
 from engine.memory.reads.model_view import withhold_hidden, withhold_other_authors
-from engine.memory.withholding.prompt_view import withhold_fiction, withhold_labels
+from engine.memory.withholding.prompt_view import withhold_fiction, withhold_words
 from engine.model.reference_resolution import ReferenceContext
 from server.graphql.queries.search.inputs import SearchInput
 from server.graphql.types.references import read_reference
@@ -34,4 +34,4 @@ def restrict_view(view: ReadView, input_: SearchInput) -> PromptViews:
         if reference
     )
     without_fiction = withhold_fiction(without_hidden, (stream.root for stream in streams if stream))
-    return PromptViews(view, without_other_authors, without_hidden, without_fiction, withhold_labels(without_fiction))
+    return PromptViews(view, without_other_authors, without_hidden, without_fiction, withhold_words(without_fiction))
