@@ -7,7 +7,7 @@ the reader and the parser, each is computed when it is first read, and lives as 
 
 import re
 from bisect import bisect_right
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from typing import Self, cast
@@ -16,7 +16,7 @@ from engine.text import sincerity
 from engine.text.annotation import Annotation, SentenceAnnotation, estimate_annotation
 from engine.text.endings import is_bare_retraction
 from engine.text.english.sincerity import CORRECTION, FICTION, IRONY
-from engine.text.labels.classifier import Classifier, Vector, load_word_classifier
+from engine.text.labels.classifier import load_word_classifier
 from engine.text.labels.labels import Labels
 from engine.text.machine_text import blank_machine_text
 from engine.text.own_words import keep_own_words
@@ -98,12 +98,6 @@ class AnnotatedText:
         for start, end in self._quotations:
             characters[start:end] = " " * (end - start)
         return "".join(characters)
-
-    def label_with_vectors(self, classifier: Classifier, vectors: Mapping[int, Vector]) -> None:
-        """Label the sentences that begin at these characters by their vectors too. The others have only their words."""
-        for sentence in self.sentences:
-            if sentence.start in vectors:
-                sentence.labels = classifier.classify(sentence.text, vectors[sentence.start])
 
     def shorten(self, characters: int) -> AnnotatedText:
         """Return the start of a longer text, or else this one."""

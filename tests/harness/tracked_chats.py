@@ -51,8 +51,8 @@ def read_turns(script, model=None):
         text = AnnotatedText(line.removeprefix("A "), "", annotation=annotation)
         vectors = model.embed([sentence.text for sentence in text.sentences])
         if model.classifier:
-            starts = (sentence.start for sentence in text.sentences)
-            text.label_with_vectors(model.classifier, dict(zip(starts, vectors, strict=True)))
+            for sentence, vector in zip(text.sentences, vectors, strict=True):
+                sentence.labels = model.classifier.classify(sentence.text, vector)
         previous = Turn(
             f"m{number}", text, time, number, conversation, not line.startswith("A "),
             lambda turn=previous: turn, lambda stored=vectors: stored,

@@ -70,6 +70,7 @@ CREATE TABLE state (
 
 
 _TEMPLATE_UID = b"\xffuid of a tenant"
+_BUSY_SECONDS = 10
 _WAL_VERSIONS = b"\2\2"
 """Bytes 18 and 19 of a SQLite file with a write-ahead log."""
 
@@ -229,6 +230,13 @@ class Journal:
             return False
         return not is_busy
 
+    def shrink_wal(self) -> None:
+        """Give back the space of the log, unless a read uses it. Writers would have to wait for that read too."""
+        with suppress(sqlite3.Error):
+            self.db.execute("PRAGMA busy_timeout = 0")
+            self.truncate_wal()
+            self.db.execute(f"PRAGMA busy_timeout = {_BUSY_SECONDS * 1000}")
+
     @contextmanager
     def read_connection(self) -> Iterator[sqlite3.Connection]:
         """Provide a read-only connection to the committed data for one read. Idle connections are reused; one for each
@@ -346,7 +354,9 @@ _PRAGMAS = (
 def connect(path: Path) -> sqlite3.Connection:
     """Open a SQLite connection with the journal's durability settings. `synchronous = FULL` makes a commit survive a
     power failure; on macOS only with `fullfsync`, which has no effect elsewhere."""
-    db = sqlite3.connect(path, isolation_level=None, check_same_thread=False, timeout=10, cached_statements=256)
+    db = sqlite3.connect(
+        path, isolation_level=None, check_same_thread=False, timeout=_BUSY_SECONDS, cached_statements=256
+    )
     try:
         for pragma in _PRAGMAS:
             db.execute(f"PRAGMA {pragma}")

@@ -35,8 +35,20 @@ from engine.text.english import cues
 from engine.text.english.grammar import FIRST_PERSON
 from engine.text.event_attachments import DESCRIPTION, TRANSCRIPTION, UNREAD, read_reading_category
 from engine.text.headings import clean_heading
-from engine.text.labels.classifier import Vector, find_classifier
-from engine.text.labels.labels import COLUMNS, LABELS, MIN_PROBABILITY, MIN_SMALL_TALK, Act, Ask, Label, Labels, Subject
+from engine.text.labels.classifier import Classifier, Vector, find_classifier, load_word_classifier
+from engine.text.labels.labels import (
+    COLUMNS,
+    LABELS,
+    MIN_PROBABILITY,
+    MIN_SMALL_TALK,
+    Act,
+    Ask,
+    Label,
+    Labels,
+    Subject,
+    pack_probabilities,
+    unpack_probabilities,
+)
 from engine.text.noise_filter import UNINFORMATIVE_WORDS, detect_noise
 from engine.text.passages import Span
 from engine.text.roles import read_role
@@ -116,23 +128,31 @@ class Message(AnnotatedText):
         is_whole = not self.is_cut and len(self.text) <= _MAX_STORED_CHARACTERS
         return is_whole and self.item.kind == "Memory" and not self.is_section
 
+    def label_with_vectors(self, classifier: Classifier, vectors: Mapping[int, Vector]) -> None:
+        """Label the sentences that begin at these characters by their vectors too. The others have only their words."""
+        for sentence in self.sentences:
+            if sentence.start in vectors:
+                sentence.labels = _round_labels(classifier.classify(sentence.text, vectors[sentence.start]))
+
     def dump_analysis(self) -> bytes:
         """Return what takes time to compute about the sentences: a line of JSON, and the probabilities of labels."""
         rows = [self._dump_sentence(each) for each in self.sentences]
-        return b"".join([orjson.dumps(rows), b"\n", *(each.labels.probabilities.tobytes() for each in self.sentences)])
+        labels = (pack_probabilities(each.labels.probabilities).tobytes() for each in self.sentences)
+        return b"".join([orjson.dumps(rows), b"\n", *labels])
 
     def _dump_sentence(self, sentence: Sentence) -> tuple[object, ...]:
         is_clean = sentence.text == self.text[sentence.start : sentence.end]
         names = _STORED_FLAGS if self.is_by_person else _STORED_FLAGS[:_FLAGS_OF_REPLIES]
-        flags = [int(getattr(sentence, name)) for name in names]
+        flags = "".join(str(int(getattr(sentence, name))) for name in names)
         may_be_retracted = not self.is_by_person or sentence.retraction is not None
         terms = " ".join(sentence.ordered_terms)
-        return sentence.start, sentence.end, is_clean, terms, " ".join(sentence.names), flags, may_be_retracted
+        name_terms = " ".join(sentence.names)
+        return sentence.start, sentence.end, int(is_clean), terms, name_terms, flags, int(may_be_retracted)
 
     def load_analysis(self, content: bytes) -> None:
         """Take the sentences from a result of `dump_analysis`."""
         rows, _, numbers = content.partition(b"\n")
-        probabilities = np.frombuffer(numbers, np.float32).reshape(-1, len(LABELS))
+        probabilities = unpack_probabilities(np.frombuffer(numbers, np.uint8)).reshape(-1, len(LABELS))
 
         self.sentences = []
         for number, (start, end, is_clean, terms, names, flags, may_be_retracted) in enumerate(orjson.loads(rows)):
@@ -141,7 +161,7 @@ class Message(AnnotatedText):
             each.ordered_terms = terms.split()
             each.terms = frozenset(each.ordered_terms)
             each.names = frozenset(names.split())
-            vars(each).update(zip(_STORED_FLAGS, map(bool, flags), strict=False))
+            vars(each).update(zip(_STORED_FLAGS, (flag == "1" for flag in flags), strict=False))
             if not may_be_retracted:
                 each.retraction = None
             self.sentences.append(each)
@@ -187,6 +207,10 @@ class Sentence(AnnotatedSentence):
     """A sentence of an item, with its terms in the text index."""
 
     message: Message
+
+    @cached_property
+    def labels(self) -> Labels:
+        return _round_labels(load_word_classifier().classify(self.text))
 
     @cached_property
     def lower(self) -> str:
@@ -269,6 +293,11 @@ class Sentence(AnnotatedSentence):
     @cached_property
     def is_about_speaker(self) -> bool:
         return self.message.is_by_person and self.has(FIRST_PERSON)
+
+
+def _round_labels(labels: Labels) -> Labels:
+    """Return them as an analysis stores them, so that a context is the same with and without one."""
+    return Labels(unpack_probabilities(pack_probabilities(labels.probabilities)))
 
 
 def name_labels(sentences: Iterable[Sentence]) -> dict[str, float]:

@@ -6,6 +6,7 @@ each memory are also in the file of analyses, from which a table is loaded witho
 
 import hashlib
 from collections.abc import Iterator, Sequence
+from compression import zstd
 from dataclasses import dataclass
 
 import numpy as np
@@ -17,7 +18,14 @@ from engine.database.read.read_view import ReadView
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.messages import Message, MessageReader, Sentence
 from engine.text.english import cues
-from engine.text.labels.labels import LASTING, MIN_PROBABILITY, SUBJECT_COLUMNS, Act
+from engine.text.labels.labels import (
+    LASTING,
+    MIN_PROBABILITY,
+    SUBJECT_COLUMNS,
+    Act,
+    pack_probabilities,
+    unpack_probabilities,
+)
 from engine.text.speakers import is_from_person
 
 _ROW = np.dtype(
@@ -29,7 +37,7 @@ _ROW = np.dtype(
     ],
     align=True,
 )
-_STORED_ROW = np.dtype([("row", _ROW), ("labels", np.float32, SUBJECT_COLUMNS.stop), ("acts", np.float32, len(Act))])
+_STORED_ROW = np.dtype([("row", _ROW), ("labels", np.uint8, SUBJECT_COLUMNS.stop), ("acts", np.float32, len(Act))])
 _TERM = np.dtype([("hash", np.int64), ("is_name", np.bool_)])
 _SIZE_BYTES = 4
 _EDGE_SENTENCES = 8
@@ -84,7 +92,7 @@ def read_table(corpus: Corpus, owner: str, dense_ids: Numbers) -> SentenceTable:
     table = SentenceTable(
         np.concatenate([table.dense_ids, missing]),
         np.concatenate([table.rows, new["row"]]),
-        np.hstack([table.labels, np.ascontiguousarray(new["labels"].T)]),
+        np.hstack([table.labels, unpack_probabilities(np.ascontiguousarray(new["labels"].T))]),
         np.hstack([table.acts, np.ascontiguousarray(new["acts"].T)]),
         np.insert(table.hashes, places, terms["hash"]),
         np.insert(table.term_rows, places, term_rows[order]),
@@ -103,7 +111,8 @@ def hash_term(term: str) -> int:
 
 def load_rows(view: ReadView, reader: MessageReader, dense_ids: Sequence[int]) -> list[bytes]:
     """Return for each memory the size of its rows, these rows, and their terms. Compute and store what is missing."""
-    parts = reader.stored.read(AnalysisKind.TABLE_ROWS, dense_ids)
+    stored = reader.stored.read(AnalysisKind.TABLE_ROWS, dense_ids)
+    parts = {dense: zstd.decompress(content) for dense, content in stored.items()}
     missing = [dense for dense in dense_ids if dense not in parts]
     for first in range(0, len(missing), _BATCH_MEMORIES):
         items = view.items(missing[first : first + _BATCH_MEMORIES])
@@ -113,7 +122,7 @@ def load_rows(view: ReadView, reader: MessageReader, dense_ids: Sequence[int]) -
         for message in reader.analyze(places, stores_analyses=False):
             view.check_deadline()
             new[message.item.dense] = _dump_rows(list(_select_sentences(reader, message)))
-        reader.stored.write(AnalysisKind.TABLE_ROWS, new.items())
+        reader.stored.write(AnalysisKind.TABLE_ROWS, ((dense, zstd.compress(rows)) for dense, rows in new.items()))
         parts |= new
     return [parts[dense] for dense in dense_ids if dense in parts]
 
@@ -150,9 +159,9 @@ def _create_row(sentence: Sentence) -> tuple[object, ...]:
     return message.item.dense, start, len(sentence.terms), sentence.has_number, sentence.is_question, pronoun
 
 
-def _read_labels(sentence: Sentence) -> NDArray[np.float32]:
+def _read_labels(sentence: Sentence) -> NDArray[np.uint8]:
     """Return the acts of a sentence, and its subjects. A short message is one thought, and shares these."""
     labels = sentence.labels.probabilities[: SUBJECT_COLUMNS.stop].copy()
     for other in sentence.message.sentences if sentence.message.is_short else ():
         labels[SUBJECT_COLUMNS] = np.maximum(labels[SUBJECT_COLUMNS], other.labels.subjects)
-    return labels
+    return pack_probabilities(labels)

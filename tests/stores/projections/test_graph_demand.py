@@ -1,4 +1,4 @@
-"""A tenant of mostly plain nodes gets its graph store on demand."""
+"""A tenant of mostly plain nodes or messages gets its graph store on demand."""
 
 from contextlib import closing
 
@@ -8,7 +8,7 @@ from engine.database.query.graph import store_choice
 from engine.database.query.queries import run
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import EraseItem, Remember
+from engine.model.commands import EraseItem, EventInput, RecordEvents, Remember
 from engine.runtime.clock import SystemClock
 from engine.runtime.refusals import unwrap
 from engine.tenant.tenant import Tenant
@@ -53,6 +53,19 @@ def test_load_writes_no_file_until_a_query_could_use_it(tmp_path):
     with open_tenant(tmp_path) as tenant:
         query(tenant, LOAD)
         wait_for_graph(tenant)
+
+
+def test_chats_get_no_file_until_a_query_could_use_it(tmp_path):
+    with open_tenant(tmp_path) as tenant:
+        events = tuple(EventInput(content=f"quokka {number}") for number in range(20))
+        unwrap(tenant.write_sync(RecordEvents(stream="chat", events=events), ADMIN))
+        wait_until(lambda: all(status.position == status.target for status in tenant.statuses()))
+    assert not list(tmp_path.glob("graph.kuzu*"))
+
+    with open_tenant(tmp_path) as tenant:
+        query(tenant, "MATCH (m:Memory)-[:DERIVED_FROM]->(e:Event) RETURN e.content")
+        wait_for_graph(tenant)
+    assert (tmp_path / "graph.kuzu").exists()
 
 
 def test_large_store_is_not_asked_for_without_a_gain(tmp_path, monkeypatch):

@@ -23,8 +23,8 @@ from engine.database.journal.journal import Journal
 from engine.database.projections.columns.adjacency import BLOCK_ROWS, Adjacency
 from engine.database.projections.columns.array_file import Arrays, map_arrays, overwrite_array, write_arrays
 from engine.database.projections.columns.end_index import EndIndex
+from engine.database.projections.columns.item_shares import are_mostly_sections
 from engine.database.projections.columns.run_lengths import expand_runs, find_run_ends
-from engine.database.projections.columns.sections import are_mostly_sections
 from engine.database.projections.columns.version_columns import Columns, StateValues, Table
 from engine.model.events import LossAccepted
 from engine.model.record_format import Record, decode_record
@@ -37,6 +37,8 @@ FORMAT = 2
 _READABLE_FORMATS = (1, FORMAT)
 """Format 2 added columns that are stored as runs."""
 _AUTHORS = "items.author"
+_MAX_SHORT_ROWS = 65_536
+"""A column of so many rows takes half a megabyte."""
 _REPLAY_COST = 8
 """Replaying a row takes as long as reading this many from the index."""
 _MAX_CHEAP_REPLAY = 1_000
@@ -103,12 +105,13 @@ class Checkpoint:
 
 
 def _encode_runs(arrays: dict[str, NDArray[Any]], has_mostly_sections: bool) -> dict[str, int]:
-    """Replace columns by their runs, in tables whose rows were written in large records or by documents. Return the
-    number of runs of each. Other tables are mapped whole, so that they take no memory until they are read."""
+    """Replace columns by their runs, and return the number of runs of each. Long tables are mapped whole, so that they
+    take no memory until they are read, unless their rows were written in large records or by documents."""
+    births = {table: arrays[f"{table}born"] for table in ("items.", "relations.")}
     loaded = tuple(
         table
-        for table in ("items.", "relations.")
-        if has_mostly_sections or find_run_ends(arrays[f"{table}born"]) is not None
+        for table, born in births.items()
+        if has_mostly_sections or len(born) <= _MAX_SHORT_ROWS or find_run_ends(born) is not None
     )
     run_counts = {}
     for name in [name for name in arrays if name.startswith(loaded) and name != _AUTHORS]:
@@ -249,6 +252,8 @@ class CheckpointWriter(Worker):
         self._pause_commits = pause_commits
         self._file_lock = threading.Lock()
         self._purged_erasures = 0
+        self._has_long_log = False
+        """Whether the tenant has grown much since its last pause. SQLite's log never shrinks by itself."""
         self.is_enabled = True
         """False once the columns may be wrong."""
         self._staged_path.unlink(missing_ok=True)
@@ -301,14 +306,23 @@ class CheckpointWriter(Worker):
     def _run(self) -> None:
         while True:
             with self._condition:
-                self._condition.wait_for(lambda: self._is_closing or self._is_due(_OPEN_SHARE) or self._has_erased())
+                self._condition.wait_for(self._has_work)
 
+            self._has_long_log |= self._is_due(_OPEN_SHARE)
             earlier_size = _measure_size(self._columns, self._adjacency)
             if not self._sleep(_DELAY_SECONDS):
                 return
             # While an import lasts, each checkpoint would be outdated before the next delay is over.
             is_importing = self._has_grown(earlier_size, _OPEN_SHARE)
             self._update(is_due=self._is_due(_OPEN_SHARE) and not is_importing)
+
+            if self._has_long_log and _measure_size(self._columns, self._adjacency) == earlier_size:
+                self._has_long_log = False
+                with self._pause_commits():
+                    self._journal.shrink_wal()
+
+    def _has_work(self) -> bool:
+        return self._is_closing or self._is_due(_OPEN_SHARE) or self._has_erased() or self._has_long_log
 
     def _update(self, *, is_due: bool) -> None:
         if is_due:

@@ -10,14 +10,15 @@ import structlog
 from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import JOURNAL_READ_ERRORS, Journal
 from engine.database.projections.columns.column_file import ColumnFiles, Segment
+from engine.database.projections.columns.item_shares import are_mostly_sections, are_mostly_transcripts
 from engine.database.projections.columns.properties import (
     LABELS,
     PropertyColumn,
     read_properties,
 )
-from engine.database.projections.columns.sections import are_mostly_sections
 from engine.database.projections.columns.version_columns import Columns
 from engine.runtime.worker import Worker, increase_backoff
+from memql.catalog.kinds import ANNOTATION_PROPERTY
 
 log = structlog.get_logger(__name__)
 
@@ -38,10 +39,8 @@ _MAX_CLOSING_SEGMENTS = 16
 _MAX_SEGMENT_COLUMNS = 256
 _MAX_SEGMENT_BYTES = 32 * 2**20
 """Beyond these limits, a segment omits its rarest or its largest columns."""
-_OMITTED_PROPERTIES = ("payload", "metadata")
+_OMITTED_PROPERTIES = ("payload", "metadata", ANNOTATION_PROPERTY)
 """They are large, and filters rarely read them whole."""
-_SECTION_TEXTS = ("content", "text")
-"""A segment of documents omits these too. They would be two more copies of all pages, which are found by searches."""
 
 
 class ColumnWriter(Worker):
@@ -97,8 +96,11 @@ class ColumnWriter(Worker):
     def _write(self, versions: range) -> bool:
         """Read these versions, and write their segment. Return False if that fails."""
         segment = Segment(versions, self._files.identify(versions))
+        # These would be further copies of what searches find. Filters mostly read the memories of messages.
+        if are_mostly_transcripts(self._columns, versions):
+            segment.omitted.add("content")
         if are_mostly_sections(self._columns, versions):
-            segment.omitted.update(_SECTION_TEXTS)
+            segment.omitted.add("text")
 
         try:
             with self._journal.read_connection() as db:

@@ -136,7 +136,7 @@ def create_documents(passages: Iterable[Passage]) -> tuple[list[str], DocumentNu
         if passage.is_section:
             document["is_section"] = 1
         else:
-            document["stored_words"] = b64encode(words.encode()).decode()
+            document["stored_words"] = b64encode(words.partition(_FILLER)[0].encode()).decode()  # Each word once.
         documents.append(orjson.dumps(document).decode())
         numbers += passage.dense, passage.audience, length, question_percent, name_count, passage.is_section
     return documents, DocumentNumbers(*np.array(numbers, np.int64).reshape(-1, len(DocumentNumbers._fields)).T)
