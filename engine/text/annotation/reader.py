@@ -33,6 +33,7 @@ from engine.text.annotation.annotation import (
     follow_role_play,
 )
 from engine.text.annotation.estimate import estimate_figures, estimate_lasting
+from engine.text.annotation.skimming import annotate_skipped, can_skip
 from engine.text.annotation.spans import FIGURES, WORD_CLASSES, SpanKind, decode_spans
 from engine.text.annotation.windows import Surroundings, Window, split_windows
 from engine.text.labels.classifier import load_word_classifier
@@ -106,18 +107,20 @@ class Reader:
         """Do the same as `read`, with a turn for each few windows of a long message."""
         if not is_english(text, surroundings) or isinstance(model := self._load(), Refusal):
             return None
-        spans, results = select_sentences(text), list[SentenceAnnotation]()
+        spans = select_sentences(text)
+        results: list[SentenceAnnotation] = []
         for number, window in enumerate(split_windows(text, spans, surroundings, model.encoder.tokenize), 1):
             if number % _WINDOWS_PER_TURN == 0:
                 yield
             current_turn().give_way()
-            labels, classes = self.predict(window)
-            for row, words in zip(labels, window.words, strict=True):
-                start, end = spans[len(results)]
-                marked = tuple(decode_spans([*words.values()], _weigh_figures(classes[[*words]], text[start:end])))
-                results.append(
-                    SentenceAnnotation(start, end, _name_probabilities(_add_words(row, text[start:end])), marked)
-                )
+
+            end = len(results) + len(window.sentences)
+            own = spans[len(results) : end]
+            if results and end < len(spans) and can_skip(text, own, results[-1]):
+                results += annotate_skipped(own, results[-1])
+            else:
+                results += self._read_window(text, own, window)
+
         if _is_doubtful_fiction(results, surroundings):
             return (yield from self.read_in_turns(text, replace(surroundings, previous="")))
         read = dict(zip(spans, results, strict=True))
@@ -134,6 +137,13 @@ class Reader:
             begins, ends = each[Duration.ROLE_PLAY] >= LIKELY, each[Duration.ROLE_PLAY_END] >= LIKELY
             state = follow_role_play(state, begins=begins, ends=ends)
         return Annotation(model.producer, [*join_unasserted(sentences)], state)
+
+    def _read_window(self, text: str, spans: Sequence[Span], window: Window) -> Iterator[SentenceAnnotation]:
+        labels, classes = self.predict(window)
+        for (start, end), row, words in zip(spans, labels, window.words, strict=True):
+            sentence = text[start:end]
+            marked = tuple(decode_spans([*words.values()], _weigh_figures(classes[[*words]], sentence)))
+            yield SentenceAnnotation(start, end, _name_probabilities(_add_words(row, sentence)), marked)
 
     def load(self) -> Refusal | None:
         """Load the model if it isn't loaded yet. Return why that failed, or None."""
