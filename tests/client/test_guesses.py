@@ -120,6 +120,27 @@ def test_a_long_message_gives_nothing_of_what_only_looks_like_it(ann):
     assert not any(words in str(ann.profile()) for words in ("arthritis", "spare room"))
 
 
+@pytest.mark.parametrize(
+    "text",
+    [
+        "Find me 15 with Osric tomorrow to look at the signage proofs.",
+        "Going into the 2:30 with Osric and Hedda.",
+        "Reply with the caveats.",
+    ],
+)
+def test_a_terse_order_or_remark_gives_no_fragment_of_a_task(ann, text):
+    say(ann, text)
+
+    assert list_titles(ann) == []
+
+
+def test_the_middle_of_a_long_message_is_read_if_it_tells_of_its_writer(ann):
+    report = " ".join(f"Loader {number} retries each request before it reports a timeout." for number in range(25))
+    say(ann, f"{report} I am allergic to walnuts, by the way. {report}")
+
+    assert "walnuts" in ann.context("What is the capital of Peru?").text
+
+
 def test_the_profile_quotes_a_rule_with_the_words_that_say_what_it_is_about(ann):
     say(ann, "A temp paid one invoice twice in March. In future always match the number beforehand.")
 

@@ -17,7 +17,7 @@ from engine.memory.context.statements.statement import KINDS, OTHER_TOPIC
 from engine.memory.context.statements.tastes import SUBJECTS, read_things
 from engine.memory.profiles.profile import Profile, Quotation
 from engine.memory.profiles.sections import Section
-from engine.text.assertions import is_sure
+from engine.text.assertions import is_refuted, is_sure
 from engine.text.labels.labels import LASTING, TASKS, Act, Ask
 from memql.catalog.kinds import FINISHED_STATUSES, MODEL_LABELS
 from memql.catalog.predicates import PREDICATES
@@ -141,7 +141,7 @@ def _is_lasting(fact: ProfileStatement, changes: Changes) -> bool:
 
     is_certain = line.is_essential and line.fact.properties.get("predicate") in PREDICATES
     asserted_acts = () if is_certain else _ASSERTED_ACTS.get(line.section, ())
-    if asserted_acts and not any(is_sure(sentence, act) for act in asserted_acts):
+    if asserted_acts and not any(is_sure(sentence, act) and not is_refuted(sentence, act) for act in asserted_acts):
         return False
 
     if line.section in (Section.RECENT, Section.PLANS):

@@ -13,7 +13,7 @@ from pathlib import Path
 import numpy as np
 
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
-from engine.text.annotation import SentenceAnnotation
+from engine.text.annotation import LIKELY, SentenceAnnotation
 from engine.text.annotation.reader import OUTPUTS
 from engine.text.labels.classifier import Classifier, Vector, Weights
 from engine.text.labels.labels import Act
@@ -33,6 +33,7 @@ MIN_CERTAINTIES = {
 """The acts that can be asserted. `TO_DO` stands for appointments too. A missed allergy, rule or forget request costs
 more than a missing line of a profile."""
 _MAX_PLAIN_CHARACTERS = 120
+_MAX_REFUTED = 0.1
 _SIGNAL_SCALE = 0.5
 """The weight of the other classifiers beside the words. With more, this one would only repeat them."""
 
@@ -41,6 +42,11 @@ def is_sure(sentence: AnnotatedSentence, act: Act, annotation: SentenceAnnotatio
     """Return False if what the reader has found in a longer message is too likely wrong. An `annotation` takes the
     place of the sentence's own."""
     return is_plain_message(sentence.message) or measure_certainty(sentence, act, annotation) >= MIN_CERTAINTIES[act]
+
+
+def is_refuted(sentence: AnnotatedSentence, act: Act) -> bool:
+    """Return whether neither the reader nor this classifier finds an act in a sentence, however short its message."""
+    return sentence.annotation[act] < LIKELY and measure_certainty(sentence, act) < _MAX_REFUTED
 
 
 def is_plain_message(message: AnnotatedText) -> bool:

@@ -18,9 +18,9 @@ from engine.memory.tracking.work import asks_to_track, belongs_to_work
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.annotation import Attribution, MarkedSpan, SpanKind
 from engine.text.annotation.spans import CHORES
-from engine.text.assertions import is_sure
+from engine.text.assertions import is_sure, measure_certainty
 from engine.text.english import tasks as english
-from engine.text.english.plain_forms import DEED, UNREAL
+from engine.text.english.plain_forms import DEED, DUTY, UNREAL
 from engine.text.english.series import CUE
 from engine.text.english.sincerity import CONDITION
 from engine.text.folding import fold
@@ -35,6 +35,8 @@ _MAX_ANTECEDENTS, _REACH = 4, 300
 """The clauses before a pronoun that it may stand for, and the characters in which they are."""
 _MAX_TOPIC_WORDS, _MAX_DEED_WORDS = 12, 7
 _SURE, _SURE_BY_WORDS = 0.95, 0.8
+_MIN_WHOLE_CHORE = 0.35
+"""Below this are fewer than one in a hundred true chores of chats, and most of the false ones at work."""
 _MIN_DRAFT = 0.4
 """The probability of asking for a text from which "I need to update the notes" is work for the assistant."""
 
@@ -88,7 +90,7 @@ def _read_chores(turn: Turn, clauses: Sequence[Clause]) -> Iterator[Plan | Repor
         if clause.head.kind is not SpanKind.ADD:
             report = read_report(clause, turn.time)
             reports.append(replace(report, is_uncertain=True) if _may_be_attempt(turn, clause) else report)
-        elif _may_add(turn, sentence) and not is_impersonal:
+        elif _may_add(turn, sentence) and not (is_impersonal or _is_doubtful(turn, clause)):
             shared = replace(first, details=leading) if leading and first.head.kind is SpanKind.ADD else None
             shared = group[-1] if group[-1].select(SpanKind.TIME) else shared
             if plan := _read_plan(turn, clause, None if clause.select(SpanKind.TIME) else shared, group[0]):
@@ -144,6 +146,17 @@ def _may_add(turn: Turn, sentence: AnnotatedSentence) -> bool:
     if not (is_labelled and annotation.is_about_writer) or is_others or is_work or belongs_to_work(turn, sentence):
         return False
     return is_sure(sentence, Act.TO_DO, annotation) or asks_to_track(turn, sentence)
+
+
+def _is_doubtful(turn: Turn, clause: Clause) -> bool:
+    """Return whether a guess is too unlikely both a chore and marked whole. Its title is then often a fragment."""
+    sentence = clause.sentence
+    annotation = turn.annotate(sentence)
+    if annotation.spans is None or turn.question or asks_to_track(turn, sentence) or DUTY.search(clause.text):
+        return False
+
+    certainty = measure_certainty(sentence, Act.TO_DO, annotation)
+    return certainty < LIKELY and certainty * clause.head.probability < _MIN_WHOLE_CHORE
 
 
 def _read_time(clause: Clause, said_at: datetime, shared: Sequence[MarkedSpan] = ()) -> tuple[Due, str]:
