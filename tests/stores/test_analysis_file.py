@@ -54,7 +54,21 @@ def describe(world):
         assert len(dense_ids) == 2 * len(TEXTS)
         sentences = [each for message in reader.read(dense_ids) for each in message.sentences]
         known = [[each.labels.probabilities.tolist(), *(getattr(each, it) for it in PROPERTIES)] for each in sentences]
-        return known, [len(part) for part in load_rows(view, reader, dense_ids)]
+        return known, [len(part) for part in load_rows(view, reader, dense_ids).values()]
+
+
+def test_each_read_analyses_a_limited_part_of_a_history_and_the_newest_first(world, monkeypatch):
+    restart(world, lambda path: path.unlink())
+    monkeypatch.setattr("engine.memory.context.sentence_table._BATCH_MEMORIES", 2)
+
+    results = []
+    for _ in range(2):
+        with world.tenant.read_view(ADA, ReadOptions(stores=["vectors"])) as view:
+            reader = MessageReader(view)
+            dense_ids = np.flatnonzero(view.scope.visible_of_kinds("Memory")).tolist()
+            results.append((list(load_rows(view, reader, dense_ids, max_characters=1)), reader.lacks_table_rows))
+
+    assert results == [(dense_ids[2:], True), (dense_ids, False)]
 
 
 def restart(world, change):

@@ -18,6 +18,7 @@ from engine.database.projections.vectors.projection import SENTENCES
 from engine.database.read.edited_messages import rank_memories
 from engine.database.read.read_view import ReadView
 from engine.database.search.duplicates import read_events
+from engine.memory.context.packed_labels import pack_probabilities, round_labels, unpack_probabilities
 from engine.memory.context.stored_analyses import StoredAnalyses
 from engine.model.documents import (
     format_header,
@@ -36,19 +37,7 @@ from engine.text.english.grammar import FIRST_PERSON
 from engine.text.event_attachments import DESCRIPTION, TRANSCRIPTION, UNREAD, read_reading_category
 from engine.text.headings import clean_heading
 from engine.text.labels.classifier import Classifier, Vector, find_classifier, load_word_classifier
-from engine.text.labels.labels import (
-    COLUMNS,
-    LABELS,
-    MIN_PROBABILITY,
-    MIN_SMALL_TALK,
-    Act,
-    Ask,
-    Label,
-    Labels,
-    Subject,
-    pack_probabilities,
-    unpack_probabilities,
-)
+from engine.text.labels.labels import COLUMNS, LABELS, MIN_PROBABILITY, MIN_SMALL_TALK, Act, Ask, Label, Labels, Subject
 from engine.text.noise_filter import UNINFORMATIVE_WORDS, detect_noise
 from engine.text.passages import Span
 from engine.text.roles import read_role
@@ -132,7 +121,7 @@ class Message(AnnotatedText):
         """Label the sentences that begin at these characters by their vectors too. The others have only their words."""
         for sentence in self.sentences:
             if sentence.start in vectors:
-                sentence.labels = _round_labels(classifier.classify(sentence.text, vectors[sentence.start]))
+                sentence.labels = round_labels(classifier.classify(sentence.text, vectors[sentence.start]))
 
     def dump_analysis(self) -> bytes:
         """Return what takes time to compute about the sentences: a line of JSON, and the probabilities of labels."""
@@ -210,7 +199,7 @@ class Sentence(AnnotatedSentence):
 
     @cached_property
     def labels(self) -> Labels:
-        return _round_labels(load_word_classifier().classify(self.text))
+        return round_labels(load_word_classifier().classify(self.text))
 
     @cached_property
     def lower(self) -> str:
@@ -295,11 +284,6 @@ class Sentence(AnnotatedSentence):
         return self.message.is_by_person and self.has(FIRST_PERSON)
 
 
-def _round_labels(labels: Labels) -> Labels:
-    """Return them as an analysis stores them, so that a context is the same with and without one."""
-    return Labels(unpack_probabilities(pack_probabilities(labels.probabilities)))
-
-
 def name_labels(sentences: Iterable[Sentence]) -> dict[str, float]:
     """Return the labels that any of these sentences has, each with its highest probability, the likeliest first."""
     labels: dict[str, float] = {}
@@ -330,6 +314,10 @@ class MessageReader:
         if view.redact:
             self.vector_state = hash((self.vector_state, view.redaction_state))
         self.stored = StoredAnalyses(view, f"{self.model} {self.vector_state}" if self.classifier else "")
+        self.table_characters = 0
+        """How much it has analysed for tables of sentences."""
+        self.lacks_table_rows = False
+        """Whether that has reached its limit."""
 
     def read(self, dense_ids: Sequence[int]) -> list[Message]:
         """Return the messages of these visible versions."""

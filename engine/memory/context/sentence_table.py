@@ -5,9 +5,11 @@ each memory are also in the file of analyses, from which a table is loaded witho
 """
 
 import hashlib
+import math
 from collections.abc import Iterator, Sequence
 from compression import zstd
 from dataclasses import dataclass
+from itertools import batched
 
 import numpy as np
 from numpy.typing import NDArray
@@ -17,15 +19,9 @@ from engine.database.projections.columns.version_columns import Numbers
 from engine.database.read.read_view import ReadView
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.messages import Message, MessageReader, Sentence
+from engine.memory.context.packed_labels import pack_probabilities, unpack_probabilities
 from engine.text.english import cues
-from engine.text.labels.labels import (
-    LASTING,
-    MIN_PROBABILITY,
-    SUBJECT_COLUMNS,
-    Act,
-    pack_probabilities,
-    unpack_probabilities,
-)
+from engine.text.labels.labels import LASTING, MIN_PROBABILITY, SUBJECT_COLUMNS, Act
 from engine.text.speakers import is_from_person
 
 _ROW = np.dtype(
@@ -44,6 +40,9 @@ _EDGE_SENTENCES = 8
 """Of a long message, this many sentences count at its start and at its end. Between them is usually what was pasted,
 so there only own words that say something lasting count."""
 _MAX_CACHED_MEMORIES, _BATCH_MEMORIES = 10_000, 100
+MAX_ANALYSED_CHARACTERS = 250_000
+"""What one context analyses for tables, which takes seconds. After an upgrade or a crash, no analysis is stored, and
+those of a long history would take more than a read may."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,7 +81,9 @@ def read_table(corpus: Corpus, owner: str, dense_ids: Numbers) -> SentenceTable:
     missing = np.setdiff1d(dense_ids, table.dense_ids, assume_unique=True)
     if not len(missing):
         return table
-    parts = load_rows(corpus.view, reader, missing.tolist())
+
+    loaded = load_rows(corpus.view, reader, missing.tolist(), MAX_ANALYSED_CHARACTERS)
+    parts = list(loaded.values())
     ends = [_SIZE_BYTES + int.from_bytes(part[:_SIZE_BYTES]) for part in parts]
     new = np.frombuffer(b"".join(part[_SIZE_BYTES:end] for part, end in zip(parts, ends, strict=True)), _STORED_ROW)
     terms = np.frombuffer(b"".join(part[end:] for part, end in zip(parts, ends, strict=True)), _TERM)
@@ -90,7 +91,7 @@ def read_table(corpus: Corpus, owner: str, dense_ids: Numbers) -> SentenceTable:
     order = np.argsort(terms["hash"], kind="stable")
     terms, places = terms[order], table.hashes.searchsorted(terms["hash"][order], "right")
     table = SentenceTable(
-        np.concatenate([table.dense_ids, missing]),
+        np.concatenate([table.dense_ids, np.fromiter(loaded, np.int64)]),
         np.concatenate([table.rows, new["row"]]),
         np.hstack([table.labels, unpack_probabilities(np.ascontiguousarray(new["labels"].T))]),
         np.hstack([table.acts, np.ascontiguousarray(new["acts"].T)]),
@@ -109,22 +110,30 @@ def hash_term(term: str) -> int:
     return int.from_bytes(hashlib.blake2b(term.encode(), digest_size=8).digest(), signed=True)
 
 
-def load_rows(view: ReadView, reader: MessageReader, dense_ids: Sequence[int]) -> list[bytes]:
-    """Return for each memory the size of its rows, these rows, and their terms. Compute and store what is missing."""
+def load_rows(
+    view: ReadView, reader: MessageReader, dense_ids: Sequence[int], max_characters: float = math.inf
+) -> dict[int, bytes]:
+    """Return for each memory the size of its rows, these rows, and their terms. Compute and store what is missing,
+    the last ones first, until the reader has done so for `max_characters`."""
     stored = reader.stored.read(AnalysisKind.TABLE_ROWS, dense_ids)
     parts = {dense: zstd.decompress(content) for dense, content in stored.items()}
-    missing = [dense for dense in dense_ids if dense not in parts]
-    for first in range(0, len(missing), _BATCH_MEMORIES):
-        items = view.items(missing[first : first + _BATCH_MEMORIES])
+    missing = [dense for dense in reversed(dense_ids) if dense not in parts]
+    for batch in batched(missing, _BATCH_MEMORIES, strict=False):
+        if reader.table_characters > max_characters:
+            reader.lacks_table_rows = True
+            break
+
+        items = view.items(batch)
         new = dict.fromkeys((item.dense for item in items), _dump_rows([]))
         # After an upgrade, one context gets here with a whole history, of which it quotes little.
         places = [(item, 0) for item in items if is_from_person(item)]
         for message in reader.analyze(places, stores_analyses=False):
             view.check_deadline()
             new[message.item.dense] = _dump_rows(list(_select_sentences(reader, message)))
+            reader.table_characters += len(message.text)
         reader.stored.write(AnalysisKind.TABLE_ROWS, ((dense, zstd.compress(rows)) for dense, rows in new.items()))
         parts |= new
-    return [parts[dense] for dense in dense_ids if dense in parts]
+    return {dense: parts[dense] for dense in dense_ids if dense in parts}
 
 
 def _dump_rows(sentences: Sequence[Sentence]) -> bytes:

@@ -99,16 +99,6 @@ def to_signal[P: float | NDArray[np.floating]](probability: P) -> P:
     return cast(P, signal * (signal > 0))
 
 
-def pack_probabilities(probabilities: Probabilities) -> NDArray[np.uint8]:
-    """Round each to one byte. It stands for the root, so that small ones keep their order of magnitude."""
-    packed: NDArray[np.uint8] = np.rint(np.sqrt(probabilities) * 255).astype(np.uint8)
-    return packed
-
-
-def unpack_probabilities(packed: NDArray[np.uint8]) -> Probabilities:
-    return np.square(packed / np.float32(255), dtype=np.float32)
-
-
 class Labels:
     """The probabilities of all `LABELS` for one sentence.
 

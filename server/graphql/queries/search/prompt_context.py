@@ -66,6 +66,7 @@ _MODEL_NOTICE = "some of your messages wait for the language model, which is una
 _MENTIONS_NOTICE = "earlier memories are still being linked to the nodes that they name: some nodes may be missing"
 _PENDING_REMARK = "The latest messages are still being processed, and may be missing here."
 _UNREAD_NAMES_NOTICE = "no node is described, since the names of your typed nodes are still being read"
+_UNANALYSED_NOTICE = "older messages count only if a search finds them: each request analyses more of them again"
 NO_PROFILE_NOTICE = "there is no profile, since no entity is known to stand for you; name the entity that does"
 
 
@@ -257,6 +258,7 @@ def _build_context(
         *list_time_notices(builder.view),
         UNSCREENED_NOTICE if builder.view.has_unscreened else "",
         _UNREAD_NAMES_NOTICE if written.lacks_nodes else "",
+        _UNANALYSED_NOTICE if written.sources.corpus.messages.lacks_table_rows else "",
         IRRELEVANT_NOTICE if is_irrelevant else "",
         *list_omission_notices(written.always_omissions),
     )
