@@ -265,8 +265,8 @@ def format_profile(profile: Profile) -> str:
 
 def _format_quotation(quotation: Quotation) -> str:
     day = to_local(quotation.memory.valid_from, utc_offset(quotation.memory)).date()
-    subject = "" if quotation.section is Section.INSTRUCTIONS else f"{quotation.subject}, "
-    return f"- {subject}said {day}: “{join_lines(quotation.passage or quotation.text)}”"
+    line = f"- {quotation.subject}, said {day}: “{join_lines(quotation.text)}”"
+    return f"{line}\n  in full: “{join_lines(quotation.passage)}”" if quotation.passage else line
 
 
 def format_title(profile: Profile) -> str:

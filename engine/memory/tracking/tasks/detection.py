@@ -35,8 +35,8 @@ _MAX_ANTECEDENTS, _REACH = 4, 300
 """The clauses before a pronoun that it may stand for, and the characters in which they are."""
 _MAX_TOPIC_WORDS, _MAX_DEED_WORDS = 12, 7
 _SURE, _SURE_BY_WORDS = 0.95, 0.8
-_MIN_WHOLE_CHORE = 0.35
-"""Below this are fewer than one in a hundred true chores of chats, and most of the false ones at work."""
+_SURE_SPAN, _MIN_CERTAINTY = 0.9, 0.45
+"""Below both are about one in a hundred true chores of chats, and most of the false ones at work."""
 _MIN_DRAFT = 0.4
 """The probability of asking for a text from which "I need to update the notes" is work for the assistant."""
 
@@ -149,14 +149,13 @@ def _may_add(turn: Turn, sentence: AnnotatedSentence) -> bool:
 
 
 def _is_doubtful(turn: Turn, clause: Clause) -> bool:
-    """Return whether a guess is too unlikely both a chore and marked whole. Its title is then often a fragment."""
+    """Return whether it is unsure both that a guess is a chore, and which words name it. Its title is then often a
+    fragment."""
     sentence = clause.sentence
     annotation = turn.annotate(sentence)
     if annotation.spans is None or turn.question or asks_to_track(turn, sentence) or DUTY.search(clause.text):
         return False
-
-    certainty = measure_certainty(sentence, Act.TO_DO, annotation)
-    return certainty < LIKELY and certainty * clause.head.probability < _MIN_WHOLE_CHORE
+    return clause.head.probability < _SURE_SPAN and measure_certainty(sentence, Act.TO_DO, annotation) < _MIN_CERTAINTY
 
 
 def _read_time(clause: Clause, said_at: datetime, shared: Sequence[MarkedSpan] = ()) -> tuple[Due, str]:
