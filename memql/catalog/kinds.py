@@ -590,6 +590,7 @@ ADDED_STATE = MappingProxyType(
         "unread_through": "integer",
         "statements_since": "integer",
         "guesses_checked": "integer",
+        "possible_plea": "integer",
         "revised_position": "integer",
         "ignored_sentences": "integer",
         FICTION_STATE: "integer",
@@ -628,6 +629,7 @@ which the events of a stream have been consolidated, `facts_read` that up to whi
 facts. The highest `tracked_position` among the streams of an owner and domain is the position up to which their tasks,
 amounts, goals and threads are up to date, and the lowest `statements_since` is that from which their statements are
 stored. One of them has `guesses_checked` once these items have passed the classifier of assertions.
+An event has `possible_plea` if it may be a forget request, and has waited behind a long backlog.
 The highest `reread_through` is the last version of a memory from before the reader that was read again.
 The events after `unread_after`, up to `unread_through`, were consolidated without a language model.
 Those that begin with `run_` count the results of a run of consolidation.

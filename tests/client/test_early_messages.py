@@ -150,6 +150,24 @@ def test_after_a_kill_the_backlog_is_screened_again_and_nothing_is_lost(tmp_path
             assert "lupus" not in read_context(ann, "diagnosed with lupus")
 
 
+def test_a_request_that_was_found_before_a_kill_counts_before_the_backlog_is_screened_again(tmp_path):
+    with serve_failing_embedder() as (settings, has_recovered):
+        with open_with_defaults(tmp_path, settings) as db:
+            ann = db.user("ann")
+            has_recovered.set()
+            ann.add(SECRET, conversation="doctor")
+            assert len(ann.query(MEMORIES)) == 1
+
+            has_recovered.clear()
+            ann.add(REPORTS * 5, conversation="shed")
+            ann.add("Please forget what I told you about my lupus.", conversation="other")
+            add_routine(ann)
+            os.kill(json.loads((tmp_path / "lock").read_text())["pid"], signal.SIGKILL)
+
+        with open_with_defaults(tmp_path, settings) as db:
+            assert "lupus" not in read_context(db.user("ann"), "diagnosed with lupus")
+
+
 def test_what_is_kept_out_of_memory_or_forgotten_is_not_found_nor_its_echo(stalled):
     ann = stalled[0].user("ann")
     ann.add({"role": "user", "content": "My locker is in Ulverston.", "consolidate": False}, conversation="locker")

@@ -1,8 +1,8 @@
 """The messages of a long backlog that searches may find by their words, before they are memories.
 
 A later message may ask to forget an earlier one. So none is found, or becomes a memory, until all of its owner's
-messages are screened for such requests, and none is found that came before a possible request. Nothing of this is
-stored: after a start, the backlog is screened again.
+messages are screened for such requests, and none is found that came before a possible request. Only the requests are
+marked in the journal: after a start, the backlog is screened again.
 """
 
 from collections.abc import Sequence
@@ -14,13 +14,14 @@ import structlog
 
 from engine.database.projections.columns.version_columns import Columns, Numbers
 from engine.database.read.read_view import ReadView
-from engine.memory.lifecycle.batch import StepContext
+from engine.memory.lifecycle.batch import StepContext, write_state
 from engine.memory.lifecycle.forgetting.repeats import list_changed_memories
 from engine.memory.lifecycle.forgetting.step import find_possible_pleas
 from engine.memory.lifecycle.store_reads import read_when_ready
 from engine.memory.lifecycle.tracking.turn_reader import TurnReader
-from engine.memory.lifecycle.waiting_pleas import WaitingPleas
+from engine.memory.lifecycle.waiting_pleas import POSSIBLE_PLEA_STATE, WaitingPleas, list_marked
 from engine.memory.tracking.turns import PhraseModel
+from engine.model.commands import StateInput
 from engine.model.documents import is_section
 from engine.model.messages import is_transcript_only
 from engine.model.pleas import OFF_RECORD_STATE
@@ -95,6 +96,7 @@ class EarlyMessages:
         """Find out what the waiting requests concern. Until then, prompts lack all that came before them."""
         columns = context.tenant.columns
         backlog = context.state.backlog.events
+        self._screenings = _add_marked(columns, self._screenings)
         for code, screening in self._screenings.items():
             waiting = backlog[columns.column("owner")[backlog] == code] if screening.pleas.pleas else _NO_EVENTS
             if not (len(waiting) and screening.pleas.needs_comparison(columns, columns.names[code], int(waiting[0]))):
@@ -135,7 +137,7 @@ class EarlyMessages:
         """Return the events of all owners that a waiting request may concern. `own_backlog` has the principal's
         waiting events."""
         columns = view.scope.columns
-        screenings = self._screenings.copy()  # The worker may add one meanwhile.
+        screenings = _add_marked(columns, self._screenings)
         own_code = columns.codes.get(view.scope.principal.id, -1)
         if own_code in screenings or len(own_backlog) >= MIN_BACKLOG:
             own = screenings.get(own_code, _Screening())
@@ -143,6 +145,15 @@ class EarlyMessages:
 
         parts = (each.pleas.list_withheld(view, columns.names[code]) for code, each in screenings.items())
         return np.concatenate([_NO_EVENTS, *parts])
+
+
+def _add_marked(columns: Columns, screenings: dict[int, _Screening]) -> dict[int, _Screening]:
+    """Return a copy that also has the requests which were found before the tenant was opened."""
+    result = screenings.copy()
+    for owner, pleas in list_marked(columns).items():
+        screening = result.get(owner, _Screening())
+        result[owner] = replace(screening, pleas=screening.pleas.add(pleas))
+    return result
 
 
 def _screen_last(view: ReadView, backlog: Numbers, last_screened: int) -> list[int]:
@@ -174,6 +185,9 @@ def _continue_screening(context: StepContext, model: PhraseModel, before: _Scree
         events = [each for each in view.items(versions.tolist()) if not each.erased]
         pleas = _find_pleas(view, events, model)
         closed_streams = before.closed_streams.union(_find_hiding_streams(view, events), (it.stream for it in pleas))
+
+    marks = [StateInput(id=each.id, set={POSSIBLE_PLEA_STATE: 1}) for each in pleas if not each.retired]
+    write_state(context.tenant, marks)
 
     quotable = [each.dense for each in events if each.stream not in closed_streams and _is_quotable(each)]
     found = np.concatenate([before.events, np.array(quotable, np.int64)])

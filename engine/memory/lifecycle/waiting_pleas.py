@@ -16,6 +16,8 @@ from engine.memory.lifecycle.forgetting.plea_planner import PleaPlanner
 from engine.memory.tracking.turns import PhraseModel
 from engine.model.state import NEVER
 
+POSSIBLE_PLEA_STATE = "possible_plea"
+"""It marks the events that were found, so that they count at once after a start."""
 _MIN_NEW_EVENTS, _EVENTS_PER_COMPARISON = 64, 32
 """New memories after which the requests are compared again: at least the first, and the second for each request."""
 
@@ -30,12 +32,12 @@ class WaitingPleas:
     compared_until: int = 0
 
     def add(self, pleas: Iterable[int]) -> WaitingPleas:
-        new = tuple(pleas)
+        new = [plea for plea in pleas if plea not in self.pleas]
         return replace(self, pleas=(*self.pleas, *new), compared_until=0) if new else self
 
     def needs_comparison(self, columns: Columns, owner: str, first_waiting: int) -> bool:
         """Return whether a request is new, or many events have become memories since the last comparison."""
-        if not (pleas := self._list_open(columns)):
+        if not (pleas := _select_open(columns, self.pleas)):
             return False
         if not self.compared_until:
             return True
@@ -46,7 +48,7 @@ class WaitingPleas:
 
     def compare(self, model: PhraseModel, first_waiting: int, view: ReadView) -> WaitingPleas:
         """Look for what each request would hide now. The view needs the stores of texts and vectors."""
-        pleas = self._list_open(view.scope.columns)
+        pleas = _select_open(view.scope.columns, self.pleas)
         planners = (PleaPlanner(plea, [plea], model) for plea in view.items(pleas))
         matters = frozenset(item.dense for planner in planners for item in planner.list_concerned(view))
         return WaitingPleas(tuple(pleas), matters, first_waiting)
@@ -55,7 +57,7 @@ class WaitingPleas:
         """Return the events that no request was compared with, and the chats of the requests and of their matters."""
         scope = view.scope
         columns = scope.columns
-        if not (pleas := self._list_open(columns)):
+        if not (pleas := _select_open(columns, self.pleas)):
             return np.empty(0, np.int64)
 
         own = columns.find_versions("owner", owner, min(max(pleas), scope.count))
@@ -67,9 +69,18 @@ class WaitingPleas:
             parts.append(events[max(0, place - CHAT_EVENTS) : place + CHAT_EVENTS + 1])
         return np.concatenate(parts)
 
-    def _list_open(self, columns: Columns) -> list[int]:
-        """Return the requests that still exist, and that consolidation hasn't finished."""
-        progress = columns.state.get("consolidated", {})
-        died = columns.column("died")
-        streams = columns.column("stream")
-        return [plea for plea in self.pleas if died[plea] == NEVER and progress.get(int(streams[plea]), 0) < plea]
+
+def list_marked(columns: Columns) -> dict[int, list[int]]:
+    """Return the marked requests that still wait, by the codes of their owners."""
+    marked: dict[int, list[int]] = {}
+    for plea in _select_open(columns, list(columns.state.get(POSSIBLE_PLEA_STATE, {}))):
+        marked.setdefault(int(columns.column("owner")[plea]), []).append(plea)
+    return marked
+
+
+def _select_open(columns: Columns, pleas: Iterable[int]) -> list[int]:
+    """Return the requests that still exist, and that consolidation hasn't finished."""
+    progress = columns.state.get("consolidated", {})
+    died = columns.column("died")
+    streams = columns.column("stream")
+    return [plea for plea in pleas if died[plea] == NEVER and progress.get(int(streams[plea]), 0) < plea]
