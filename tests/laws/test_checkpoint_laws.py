@@ -171,10 +171,9 @@ def test_checkpoint_is_written_as_the_tenant_grows_and_when_it_closes(tmp_path, 
 
 
 def test_log_of_the_journal_shrinks_in_the_pause_after_an_import(tmp_path, monkeypatch):
-    monkeypatch.setattr("engine.database.projections.columns.checkpoint.MIN_GROWTH", 10)
     monkeypatch.setattr("engine.database.projections.columns.checkpoint._DELAY_SECONDS", 0.05)
     with open_tenant(tmp_path) as tenant:
-        tenant.write_batch([(Remember(text="tea"), None)] * 10, ADMIN)
+        tenant.write_batch([(Remember(text="tea"), None)] * 200, ADMIN)
 
         wait_until(lambda: (tmp_path / "journal.db-wal").stat().st_size == 0)
         assert tenant.journal.db.execute("PRAGMA busy_timeout").fetchone() == (10_000,)

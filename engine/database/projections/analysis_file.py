@@ -31,13 +31,7 @@ _SCHEMA = """
     CREATE TABLE IF NOT EXISTS analyses (key INTEGER PRIMARY KEY, owner INTEGER, checksum INTEGER, content BLOB);
     CREATE INDEX IF NOT EXISTS analyses_by_owner ON analyses (owner);
 """
-_PRAGMAS = (
-    "page_size = 16384",  # A row has a kilobyte or two, so smaller pages leave a sixth unused.
-    "journal_mode = OFF",
-    "locking_mode = EXCLUSIVE",
-    "secure_delete = ON",
-    "cache_size = -512",
-)
+_PRAGMAS = "journal_mode = OFF", "locking_mode = EXCLUSIVE", "secure_delete = ON", "cache_size = -512"
 _LISTED = "IN (SELECT value FROM json_each(?))"
 
 

@@ -48,6 +48,8 @@ MIN_GROWTH = 4_096
 _OPEN_SHARE, _CLOSING_SHARE = 32, 512
 """The same as a share of all, one in this many. The first bounds the replay after a crash; from the second on, writing
 takes less time than the replay would."""
+_LONG_LOG_GROWTH = 256
+"""New rows and records after which SQLite's log may have megabytes. It is then shrunk in the next pause."""
 _DELAY_SECONDS = 10.0
 """Time between the need and the writing, in which an import shows by its growth."""
 
@@ -252,8 +254,8 @@ class CheckpointWriter(Worker):
         self._pause_commits = pause_commits
         self._file_lock = threading.Lock()
         self._purged_erasures = 0
-        self._has_long_log = False
-        """Whether the tenant has grown much since its last pause. SQLite's log never shrinks by itself."""
+        self._shrunk_size = _measure_size(self._columns, self._adjacency)
+        """The size at which SQLite's log was last shrunk, which it never does by itself."""
         self.is_enabled = True
         """False once the columns may be wrong."""
         self._staged_path.unlink(missing_ok=True)
@@ -261,7 +263,7 @@ class CheckpointWriter(Worker):
 
     def notify(self) -> None:
         """Look for work after a commit."""
-        if self._is_due(_OPEN_SHARE) or (self._written_size and self._has_erased()):
+        if self._is_due(_OPEN_SHARE) or self._has_long_log() or (self._written_size and self._has_erased()):
             self.wake()
 
     def purge(self) -> None:
@@ -308,7 +310,6 @@ class CheckpointWriter(Worker):
             with self._condition:
                 self._condition.wait_for(self._has_work)
 
-            self._has_long_log |= self._is_due(_OPEN_SHARE)
             earlier_size = _measure_size(self._columns, self._adjacency)
             if not self._sleep(_DELAY_SECONDS):
                 return
@@ -316,13 +317,16 @@ class CheckpointWriter(Worker):
             is_importing = self._has_grown(earlier_size, _OPEN_SHARE)
             self._update(is_due=self._is_due(_OPEN_SHARE) and not is_importing)
 
-            if self._has_long_log and _measure_size(self._columns, self._adjacency) == earlier_size:
-                self._has_long_log = False
+            if self._has_long_log() and _measure_size(self._columns, self._adjacency) == earlier_size:
+                self._shrunk_size = earlier_size
                 with self._pause_commits():
                     self._journal.shrink_wal()
 
     def _has_work(self) -> bool:
-        return self._is_closing or self._is_due(_OPEN_SHARE) or self._has_erased() or self._has_long_log
+        return self._is_closing or self._is_due(_OPEN_SHARE) or self._has_erased() or self._has_long_log()
+
+    def _has_long_log(self) -> bool:
+        return _measure_size(self._columns, self._adjacency) - self._shrunk_size >= _LONG_LOG_GROWTH
 
     def _update(self, *, is_due: bool) -> None:
         if is_due:
