@@ -176,8 +176,11 @@ def test_log_of_the_journal_shrinks_in_the_pause_after_an_import(tmp_path, monke
         tenant.write_batch([(Remember(text="tea"), None)] * 200, ADMIN)
 
         wait_until(lambda: (tmp_path / "journal.db-wal").stat().st_size == 0)
+        tenant.write_sync(Remember(text="coffee"), ADMIN)
         assert tenant.journal.db.execute("PRAGMA busy_timeout").fetchone() == (10_000,)
-    assert check_opening(tmp_path)
+
+    with open_tenant(tmp_path) as tenant:
+        assert tenant.position == 201
 
 
 def test_import_causes_one_checkpoint(tmp_path, monkeypatch):
